@@ -10,9 +10,8 @@ namespace oasis {
 /// `models/catalogue.yaml` and `configs/stage1.yaml`. A copy of the model elsewhere does not count.
 bool is_bundled_model(const std::filesystem::path& path);
 
-/// Throws `oasis::Error` (usage) if writing `target` would change a bundled model. If `target` is a
-/// symbolic link, only the link's own location is checked, because writing replaces the link and
-/// leaves the file that it points to unchanged.
+/// Throws `oasis::Error` (usage) if writing `target` would change a model that ships with OASIS. A
+/// symbolic link to such a model's file is allowed, because writing replaces only the link.
 void refuse_bundled_target(const std::filesystem::path& target);
 
 }  // namespace oasis

@@ -12,8 +12,8 @@ namespace oasis {
 /// where `empty_trash` deletes them later.
 bool clean_up(const std::filesystem::path& path);
 
-/// Tries again to delete what `clean_up` has moved to `folder`/.oasis-trash. Errors are ignored.
-/// `clean_up` and the constructor of `OutputClaim` call this function.
+/// Deletes the files that `clean_up` could not delete and moved to `folder`/.oasis-trash. Errors
+/// are ignored.
 void empty_trash(const std::filesystem::path& folder);
 
 /// Warns that `path` could not be deleted, at most once for each path. `remains` is where its files

@@ -46,7 +46,7 @@ void copy_bytes(const fs::path& from, const fs::path& to) {
   } else {
     throw failure("it is neither a file nor a folder");
   }
-  // A failure to set the permissions is ignored: the copy keeps the file system's defaults.
+  // Ignore errors, since some file systems cannot set permissions.
   std::error_code refused;
   fs::permissions(to, status.permissions(), refused);
 }

@@ -6,18 +6,17 @@ namespace oasis {
 
 class OutputClaim;
 
-/// Swaps the names of two folders, atomically if the file system supports it, and otherwise by
-/// three renames. Returns the new path of the folder that was `b`. This is `a`, or a temporary name
-/// if only the third rename failed. Throws `oasis::Error` (failed) if `a` could not become `b`;
-/// both folders then have their old names, unless the message gives another.
+/// Swaps the names of the folders `a` and `b`, atomically if the file system supports it. Returns
+/// where the old `b` now is: normally `a`, or a temporary path if it could not be moved there.
+/// Throws `oasis::Error` (failed) if `a` cannot be renamed to `b`, after trying to restore the old
+/// names.
 std::filesystem::path exchange_folders(const std::filesystem::path& a,
                                        const std::filesystem::path& b);
 
-/// Renames the finished folder `part` to `folder`, replacing any existing one. Both must be on one
-/// file system. If the process is killed meanwhile, `folder` is either the old or the new folder.
-/// On a file system without an atomic exchange, a kill may instead leave the old folder under the
-/// name `part` + ".old". Throws `WorkKept` if the rename fails. A failure to delete the old folder
-/// is only a warning.
+/// Renames the finished folder `part` to `folder` on the same file system, replacing any existing
+/// one. This is atomic where the file system supports it; elsewhere, a crash may leave the old
+/// folder at `part` + ".old". Throws `WorkKept` if the rename fails. A failure to delete the old
+/// folder is only a warning.
 void replace_folder(const std::filesystem::path& part, const std::filesystem::path& folder);
 
 /// Renames the temporary folder `claim.part()` to `folder`, replacing any existing one. If the

@@ -26,8 +26,8 @@ class FileLock {
   /// Replaces the contents of the lock file. Returns false and sets `errno` on failure.
   bool write(const std::string& text) const;
 
-  /// Whether this object created the lock file. Only one process can create a file, even on a
-  /// shared file system whose locks do not reach other machines.
+  /// Whether this object created the lock file. Creation is exclusive even on a shared file system
+  /// whose locks do not reach other machines.
   bool created() const { return created_; }
   int descriptor() const { return file_; }
 

@@ -32,8 +32,8 @@ void walk_folders(
     const std::filesystem::path& folder,
     const std::function<void(const std::filesystem::path&, const FolderContent&)>& visit);
 
-/// Whether skipping the hidden entry `hidden` may lose a wanted file. This is so if the entry is a
-/// folder, or if `wanted` accepts its name without the leading dot.
+/// Whether a search that skips the hidden entry `hidden` may miss a wanted file. True if the entry
+/// is a folder, or if `wanted` accepts its name without the leading dot.
 bool hides_wanted(const std::filesystem::path& hidden,
                   const std::function<bool(const std::filesystem::path&)>& wanted);
 

@@ -38,8 +38,8 @@ std::optional<FileStamp> stamp_of(const std::filesystem::path& file) {
 std::string HashCache::remembered(const std::filesystem::path& file) const {
   const auto stamp = stamp_of(file);
   if (!stamp) return {};
-  // Trust a record only if it is strictly newer than the file. Timestamps are coarse, so a change
-  // to the file within the same clock tick would go unnoticed.
+  // Trust the cached hash only if it was written strictly after the file last changed. Timestamps
+  // are coarse, so a change within the same clock tick would go unnoticed.
   const auto written = stamp_of(folder_ / stamp->inode);
   if (!written || written->changed <= stamp->changed) return {};
   constexpr std::size_t hash_length = 71;

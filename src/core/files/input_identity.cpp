@@ -44,10 +44,9 @@ std::string folder_hash(const fs::path& folder, InputIdentity::Filter filter,
   return hash.finish();
 }
 
-/// Returns the key under which the content hash of `path` is cached. The key includes the latest
-/// ctime of the file or of the folder's entries, since a program cannot set a ctime back. Returns
-/// an empty string (do not cache) if that ctime is in the current clock tick, because another write
-/// in this tick would not change the key.
+/// Returns the cache key for the content hash of a file or folder. The key includes the latest
+/// ctime, which programs cannot set back. It is empty (do not cache) if `path` changed in the
+/// current clock tick, since a further write might not change the key.
 std::string content_key(const fs::path& path) {
   using Time = std::pair<std::time_t, long>;
   const auto changed = [](const fs::path& file) {
@@ -165,8 +164,8 @@ bool InputIdentity::has_stamp(const std::string& stored, const std::string& name
 bool InputIdentity::matches(const std::string& stored, const std::string& name) const {
   const std::string hash = stored.substr(stored.find('/') + 1);
   if (!has_stamp(stored, name)) return !hash.empty() && hash == content();
-  // Adopt the stored hash, except for a playlist. Release 0.8.0 stored hashes of playlists, but
-  // such a hash does not cover the video files that the playlist names.
+  // The size and time match, so reuse the stored content hash instead of reading the input. Ignore
+  // a playlist's hash (stored by release 0.8.0), which does not cover the videos that it lists.
   if (!known_->content && !hash.empty() && !is_playlist(path_)) known_->content = hash;
   return true;
 }

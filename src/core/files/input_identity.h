@@ -60,14 +60,15 @@ class InputIdentity {
   /// to check that the input is unchanged. `name`, such as the input's path, is hashed with the
   /// stamp.
   std::string record(const std::string& name = "") const;
-  /// Like `record`, but leaves out the content hash, so the input is not read.
+  /// Returns "<stamp hash>/", a hash of `name` and the input's size and modification time. Unlike
+  /// `record`, it does not read the input.
   std::string stamp_record(const std::string& name) const;
-  /// Whether `stored`, an earlier result of `record`, has the same `name` and the input's present
-  /// stamp (size and modification time). The content is not compared.
+  /// Whether `name` and the input's size and modification time are the same as when `record`
+  /// returned `stored`. The content is not compared.
   bool has_stamp(const std::string& stored, const std::string& name = "") const;
-  /// Whether `stored`, an earlier result of `record`, describes this input: either the stamps or
-  /// the content hashes are equal. If the stamps are equal, `content()` adopts the stored hash, so
-  /// the input need not be read.
+  /// Whether the input is unchanged since `record` returned `stored`. It is if the size and
+  /// modification time match, or else if the content hash does. In the first case, `content()`
+  /// reuses the stored hash.
   bool matches(const std::string& stored, const std::string& name = "") const;
 
  private:

@@ -19,11 +19,12 @@ constexpr std::size_t kYamlBases = 8;  ///< files in a chain of `base:` keys
 constexpr std::size_t kNameBytes = 8192;
 
 constexpr std::size_t kJsonDepth = 32;
-/// The limits for JSON files that OASIS itself writes. They are high because these files grow with
-/// the number of frames or clips.
+/// The limits for JSON files that OASIS itself writes, which grow with the number of frames or
+/// clips.
 constexpr std::size_t kJsonBytes = 1024 * kMiB;
 constexpr std::size_t kJsonValues = 50'000'000;
-/// The limits for JSON that comes with a model. The byte limit is that of the safetensors library.
+/// The limits for JSON that comes with a model. The byte limit is the safetensors library's header
+/// limit.
 constexpr std::size_t kModelJsonBytes = 100'000'000;
 constexpr std::size_t kModelJsonValues = 4'000'000;
 

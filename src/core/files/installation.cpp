@@ -41,8 +41,8 @@ std::vector<std::filesystem::path> shipped_folders() {
   const auto folder = executable_folder();
   if (folder.empty()) return {};
   std::vector folders = {folder / "../..", folder / "../share/oasis"};
-  // A user's own program is outside the OASIS installation, but loads that installation's copy of
-  // LibTorch. The path of LibTorch therefore leads to the bundled files.
+  // A user's program lies outside the OASIS installation, so also locate the installation through
+  // the LibTorch library that the program loaded from it.
   const auto libtorch = library_folder("/lib/oasis/libc10.so");
   if (!libtorch.empty()) folders.push_back(libtorch / "../../share/oasis");
   return folders;

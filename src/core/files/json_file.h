@@ -9,9 +9,8 @@
 #include "core/files/input_limits.h"
 #include "oasis/core/error.h"
 
-/// All JSON input is parsed by these functions. Their parameter `Json` is `nlohmann::json`, or
-/// `nlohmann::ordered_json` to keep the order of keys. Time and memory are linear in the length of
-/// the text.
+/// Parses all JSON input, in time and memory linear in its length. The template parameter `Json` is
+/// `nlohmann::json`, or `nlohmann::ordered_json` to keep the order of keys.
 namespace oasis {
 
 struct JsonLimits {

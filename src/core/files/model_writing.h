@@ -34,8 +34,8 @@ class ModelWriting {
   /// since.
   static std::string known_hash(const std::filesystem::path& file);
 
-  /// Follows the reading or writing of one file: it hashes the bytes and shows the progress. If the
-  /// thread has no `ModelWriting`, no progress is shown, and only reads are hashed.
+  /// Hashes one file's bytes and shows progress while it is read or written. Outside a
+  /// `ModelWriting` scope, no progress is shown, and only reads are hashed.
   class Pass {
    public:
     enum class Kind : std::uint8_t { read, write };

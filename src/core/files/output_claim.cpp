@@ -46,10 +46,10 @@ int free_part(const fs::path& target) {
   return number;
 }
 
-/// The contents of a lock file, with one field per line. Older releases wrote only `disposable`.
+/// The contents of an output's lock file, one field per line. Older releases wrote only the first.
 struct ClaimRecord {
-  /// The N of the temporary output NAME.partN that the next run deletes if this run is killed. 0
-  /// means that the output must be kept.
+  /// If this run is killed, the next run deletes the temporary output NAME.partN with this N. 0
+  /// means delete nothing.
   int disposable = 0;
   int number = 0;  ///< the N of the NAME.partN that the run writes; 1 for plain ".part"
   std::string host, boot;
@@ -158,8 +158,7 @@ void OutputClaim::keep() {
   kept_ = true;
   const bool ours = lock_is_ours_or_empty();
   remove_when_ended({}, ours ? lock_path_ : fs::path());
-  // A failure is harmless: a full disk leaves the lock file empty, and an empty lock file does not
-  // ask the next run to delete anything.
+  // A failed write is harmless: it leaves the lock file empty, so the next run deletes nothing.
   if (ours) write_lock();
 }
 

@@ -7,16 +7,13 @@
 
 namespace oasis {
 
-/// Gives one process at a time the right to write the file or folder `target`. It also provides a
-/// temporary path for the incomplete output, called the "part": `target` + ".part", or ".part2" and
-/// so on if that name is taken.
+/// Gives one process at a time the right to write the file or folder `target`, and provides a
+/// temporary path for the incomplete output: `target` + ".part", or ".part2" and so on.
 ///
-/// The claim locks a small file, `target` + ".oasis-lock", which records the part in use. If the
-/// process is killed, its lock is released, and the next run deletes the part that it left.
-///
-/// Some cluster file systems grant a lock to one process on each machine, or have no locks. The
-/// lock file therefore records the machine too, and the part of another machine is never deleted or
-/// reused.
+/// It locks the file `target` + ".oasis-lock", which records the temporary path and the machine.
+/// After a crash, the next run on that machine deletes the incomplete output. Another machine's
+/// output is never deleted, because on some cluster file systems locks do not show whether its
+/// writer is still running.
 class OutputClaim {
  public:
   /// What happens to the temporary output when the claim ends.
@@ -46,7 +43,7 @@ class OutputClaim {
 
   std::filesystem::path lock_path_, part_;
   FileLock lock_;
-  std::string owner_;  ///< this process's host, boot ID and handle, as in the lock file
+  std::string owner_;  ///< identifies this process in the lock file
   int number_ = 1;     ///< the part number: 1 for ".part", 2 for ".part2"
   bool kept_ = false;
 };

@@ -51,8 +51,9 @@ std::optional<std::string> unquoted(const std::string& line) {
   return line.substr(1, end - 1);
 }
 
-// Strips a '#' comment from a line. File names may contain '#', so this returns the longest prefix
-// that is an existing path. If no prefix exists, the line is kept whole, unless it begins with '#'.
+// Strips a '#' comment from a line that holds a path. File names may contain '#', so this cuts as
+// little as needed to get an existing path. If no cut gives one, it returns the whole line, or ""
+// if the line begins with '#'.
 std::string without_comment(const std::string& line, const fs::path& folder) {
   if (line.find('#') == std::string::npos) return line;
   std::error_code error;

@@ -35,10 +35,9 @@ void rename_finished(const std::filesystem::path& part, const std::filesystem::p
 /// Whether `path` is a mount point. A rename cannot replace a mount point.
 bool is_mount_point(const std::filesystem::path& path);
 
-/// Returns the path to which a finished folder must be renamed so that it appears at `output`. If
-/// `output` is a symbolic link to an empty folder, this is the link's target; otherwise it is
-/// `output` itself. Throws `oasis::Error` (usage) for a broken link, a mount point or ".", which a
-/// rename cannot use.
+/// Returns the rename target that makes a finished folder appear at `output`: the link's target if
+/// `output` is a symbolic link to an empty folder, and otherwise `output`. Throws `oasis::Error`
+/// (usage) for a broken link, a mount point or ".", which a rename cannot replace.
 std::filesystem::path resolve_output_folder(const std::filesystem::path& output);
 
 /// Returns 16 random hex digits, for a file name that is unique across processes and machines.

@@ -7,9 +7,9 @@
 
 namespace oasis {
 
-/// Throws an `Error` with `code` if `path` is a pipe, a device or a socket, or links to one, since
-/// reading it may block for ever. This is for paths that come from a downloaded file or folder; a
-/// path that the user gives may be a pipe on purpose.
+/// Throws an `Error` with `code` if `path` is a pipe, device or socket, or links to one, since
+/// reading it may block for ever. Use it for paths found in downloaded data, not for paths from the
+/// user, who may pass a pipe on purpose.
 inline void refuse_special_file(const std::filesystem::path& path,
                                 ExitCode code = ExitCode::unreadable_input) {
   if (std::error_code error; !std::filesystem::is_other(path, error)) return;
