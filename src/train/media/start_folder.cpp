@@ -333,7 +333,10 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   set_tf32_for(prepared.precision);
   if (placement.rank == 0) describe_precision(config, prepared.precision, device);
   if (config.trains_oasis()) {
-    require_trainable_start(prepared, placement.world);
+    // A resumed run's copy of the start model is checked later, with better advice if it changed.
+    if (config.start != own_start_path(config.output, config.start)) {
+      require_trainable_start(prepared, placement.world);
+    }
     require_training_room(prepared, device, placement.world);
   }
   if (evaluation) evaluation->prepare(prepared, device, placement.world);
