@@ -87,8 +87,8 @@ checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
   const char* file =
       has_file(folder, model::kCustomEmaWeights) ? model::kCustomEmaWeights : model::kCustomWeights;
   checkpoint::StateDict weights = read_weights(folder, file);
-  // Checkpoints and older model folders list no files, and their weights include the parameters of
-  // the losses, such as a discriminator. Keep only the model's own.
+  // In a checkpoint or an older model folder (recognised by an empty file list), the weights
+  // include the losses' parameters, such as a discriminator's. Drop those.
   if (folder.card.files.empty()) {
     checkpoint::StateDict rest = std::exchange(weights, {});
     for (const auto& parameter : trained) weights.insert(rest.extract(parameter.first));
@@ -108,7 +108,7 @@ checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device) {
   if (!extensions.losses) return {};
-  // So that the losses do not draw the same random numbers as the model.
+  // Use another seed than the model's, so that the losses get different random numbers.
   at::manual_seed(config.seed + 1);
   LossTerms terms = extensions.losses(device);
   for (const auto& term : terms) {

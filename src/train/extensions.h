@@ -32,8 +32,8 @@ LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& co
 std::shared_ptr<const data::SampleSource> checked_source(
     std::shared_ptr<const data::SampleSource> source, std::int64_t scale = 4);
 
-/// Checks `parameters` and returns them unchanged. Throws `oasis::Error` (usage) unless each is a
-/// leaf tensor on `device` that requires a gradient, or if a name or tensor occurs twice.
+/// Returns `parameters` unchanged. Throws `oasis::Error` (usage) if a name or tensor occurs twice,
+/// or if a tensor is not a leaf on `device` that requires a gradient.
 nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device device);
 
 }  // namespace oasis::train

@@ -8,8 +8,8 @@
 
 #include "core/philox.h"
 
-// The parts of a training step that need a `model::FramewiseDecoder`, whose latent represents
-// frames at the LQ size. `draws` holds the random numbers for each sample of the batch.
+// Training helpers for models whose decoder first turns the latent into LQ-size frames, and then
+// upscales each frame (`model::FramewiseDecoder`). `draws` holds each sample's random numbers.
 namespace oasis::train {
 
 /// Cuts `count` consecutive frames from each sample of `video`, `[B, 3, T, H, W]`. The first frame
@@ -21,9 +21,9 @@ at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
 /// Maps LQ frames `[B, 3, 4n+1, h, w]` to restored frames of the same shape.
 using FrameRestorer = std::function<at::Tensor(const at::Tensor&)>;
 
-/// Measures how much the result depends on where the borders of the DiT's tokens fall. Each sample
-/// of `lq` is cropped at an offset of up to three pixels and restored again. The loss is the mean
-/// absolute difference from the same crop of `restored`, which is `restore(lq)`.
+/// Returns a loss that is 0 if shifting the input merely shifts the output. Each sample of `lq` is
+/// cropped at a random offset of up to three pixels and passed to `restore`. The loss is the L1
+/// distance of that output from the same crop of `restored`, which is `restore(lq)`.
 at::Tensor equivariance_loss(const FrameRestorer& restore, const at::Tensor& lq,
                              const at::Tensor& restored, const std::vector<PhiloxCounter>& draws);
 

@@ -35,13 +35,13 @@ std::int64_t untimed_steps(const TrainConfig& config, int world) {
 std::int64_t loader_thread_bytes(const TrainConfig& config) {
   const DataConfig& data = config.data;
   if (data.packed || config.supplied.samples) return sample_bytes(data);
-  // The 28 bytes per pixel correspond to the 350 MB or so that it takes to decode and degrade one
-  // block of stage1.yaml, which has 27 frames of 960x480.
+  // The figure for `degrading` comes from stage1.yaml, where decoding and degrading 27 frames of
+  // 960x480 takes about 350 MB.
   constexpr std::int64_t degrading = 28, float_rgb = 12;  // bytes per pixel
   const std::int64_t cropped = (data.frames + data.extra_frames) * data.height * data.width;
   const std::int64_t block = std::llround(data.margin * data.margin * static_cast<double>(cropped));
-  // The peak is either in degrading the block, or earlier, while the thread decodes the full-size
-  // frames from which it cuts the block.
+  // Return the larger of two peaks: degrading the cropped block of frames, and decoding the
+  // full-size frames from which it is cropped.
   return std::max(degrading * block,
                   float_rgb * block + data::kDecodingBytesPerPixel * data.largest_frame);
 }
@@ -53,8 +53,8 @@ void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int w
     ram -= prefetch_bytes(config, 0, world);
     const std::int64_t sample = data.repeats * sample_bytes(data),
                        thread = loader_thread_bytes(config);
-    // The number of threads that fit in RAM. A fixed `data.ahead` limits it too: each thread works
-    // on one of the prefetched samples, so further threads would be idle.
+    // Count the threads that fit in RAM. With a fixed `data.ahead`, use at most one thread per
+    // prefetched sample, since more would be idle.
     const std::int64_t fit = data.automatic_ahead
                                  ? ram / (thread + ahead_per_thread * sample)
                                  : std::min(data.ahead, (ram - data.ahead * sample) / thread);
@@ -86,8 +86,8 @@ std::string LoaderWatch::add(double seconds, double waited, const DataConfig& da
   if (steps_ <= least_steps || seconds_ < least_seconds || waited_ < tolerated * seconds_)
     return {};
   warned_ = true;
-  // Training waits, so all loader threads are busy. To do the same work in the time that training
-  // does not wait, the loader needs 1 / (1 - fraction) times as many threads.
+  // Estimate the loader threads needed. If training waits for `fraction` of the time, the loader
+  // needs 1 / (1 - fraction) times as many threads as are busy now.
   const std::int64_t busy = std::min(data.threads, data.ahead);
   const double fraction = std::min(waited_ / seconds_, 0.999);
   const double repeats =

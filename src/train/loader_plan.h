@@ -14,13 +14,13 @@ inline std::int64_t sample_bytes(const DataConfig& data) {
   return 16 * data.frames * data.height * data.width;
 }
 
-/// Returns the RAM in bytes for the loader's waiting samples on one of `world` ranks. A block is a
-/// degraded piece of video from which `data.repeats` samples are cut. The result covers `blocks`
-/// prefetched blocks, plus the samples of earlier blocks that are held for later steps.
+/// Returns the bytes of RAM that queued samples take on one of `world` ranks. The loader prefetches
+/// `blocks` degraded video segments, and cuts `data.repeats` samples from each. Samples that are
+/// held over for later steps are included.
 std::int64_t prefetch_bytes(const TrainConfig& config, std::int64_t blocks, int world);
 
-/// Returns how many steps at the start of a run are left out when its speed is measured: the first
-/// ten, which may decode extra frames, plus the steps that the prefetched samples can feed.
+/// Returns how many initial steps to leave out when measuring a run's speed: ten for warm-up, plus
+/// the steps whose samples may have been prefetched.
 std::int64_t untimed_steps(const TrainConfig& config, int world);
 
 /// Throws `oasis::Error` (usage) unless `world` ranks can share the batch equally.

@@ -11,8 +11,8 @@
 
 namespace oasis::train {
 
-/// Returns the {frames, height, width} of the part of a sample that LPIPS and DISTS see, given
-/// those of the whole sample.
+/// Returns the {frames, height, width} of the crop on which LPIPS and DISTS are computed. `sample`
+/// is the size of the whole training sample, in the same order.
 std::array<std::int64_t, 3> lpips_extent(const LossConfig& config,
                                          std::array<std::int64_t, 3> sample);
 

@@ -62,7 +62,8 @@ UpdateRule default_rule(const std::string& name, const at::Tensor& tensor, bool 
     rule.rate = options.adapter_rate.value_or(rule.rate);
   } else if (options.muon_rate > 0 && is_matrix &&
              (has(".self_attn.") || has(".ffn.") || name.starts_with("decoder.body."))) {
-    // "decoder.body." names the hidden convolutions of a decoder of the kind `rescaler`.
+    // Muon trains self-attention and feed-forward matrices, and the hidden convolutions of a
+    // `rescaler` decoder.
     rule.muon = true;
     rule.rate = options.muon_rate;
   }
@@ -77,7 +78,7 @@ bool matches_pattern(std::string_view name, std::string_view pattern) {
   if (!name.starts_with(pattern.substr(0, star))) return false;
   name.remove_prefix(star);
   pattern.remove_prefix(star + 1);
-  // The text between two stars is matched as early as possible, which leaves the most for the rest.
+  // Match the text between two stars at its first occurrence, to leave most of `name` unconsumed.
   while ((star = pattern.find('*')) != std::string_view::npos) {
     const std::size_t found = name.find(pattern.substr(0, star));
     if (found == std::string_view::npos) return false;

@@ -16,9 +16,9 @@ inline PhiloxCounter draw(const TrainConfig& config, std::uint64_t sample, std::
       {static_cast<std::uint32_t>(config.seed), static_cast<std::uint32_t>(config.seed >> 32)});
 }
 
-/// Whether this sample is drawn to be clean, which happens with the probability
-/// `train.clean_fraction`. A clean sample's LQ clip is a plain bicubic downscale, and its HQ target
-/// is not sharpened.
+/// Whether this sample skips the degradations, a random choice with probability
+/// `train.clean_fraction`. Its LQ clip is then a bicubic downscale, and its HQ clip is not
+/// sharpened.
 inline bool is_drawn_clean(const TrainConfig& config, std::uint64_t sample) {
   constexpr std::uint32_t purpose = 0x636c6561U;
   return draw(config, sample, purpose)[0] / 4294967296.0 < config.clean_fraction;

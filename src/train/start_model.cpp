@@ -45,8 +45,8 @@ StartModel find_start(const config::ConfigNode& root) {
   const fs::path output = path_from(root.text("output"));
   const fs::path own = find_own_start(path_from(name), output);
   start.path = own;
-  // Until its first checkpoint, a run uses the current original start model. It falls back to its
-  // own copy only if the original is missing.
+  // Look for the original start model, unless the run has a checkpoint and its own copy, `own`. If
+  // the original is missing, the copy is used anyway.
   if (own.empty() || CheckpointFolder(output).steps().empty()) {
     const auto [path, entry, checkpoint] = catalogue::locate_model(path_from(name));
     if (!path.empty()) start.path = path;
@@ -119,8 +119,7 @@ MissingFile missing_start(const TrainConfig& config) {
   if (fs::exists(config.start)) {
     return {config.start / "model.yaml", use};
   }
-  // A folder named "model" is the output of an earlier run. A bundled configuration NAME.yaml
-  // writes to runs/NAME.
+  // A folder runs/NAME/model is the output of an earlier run, so suggest training NAME.yaml first.
   if (config.start.filename() == "model") {
     const fs::path run = config.start.parent_path().lexically_relative("runs");
     const fs::path name = run.string() + ".yaml";

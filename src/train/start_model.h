@@ -29,22 +29,23 @@ bool has_wan_encoder(const std::filesystem::path& model);
 /// Whether the model folder or checkpoint has this weight file.
 bool model_has(const std::filesystem::path& model, const char* name);
 
-/// Finds the earlier result of a custom model that the key `start` names. Returns nothing if the
-/// run already has a checkpoint, since the weights then come from there.
+/// For a run that trains a user's custom model: returns the saved model that the key `start` names,
+/// which supplies the initial weights. Returns nothing if the run has a checkpoint to resume from.
 std::optional<model::ModelFolder> find_custom_start(const config::ConfigNode& root);
 
-/// Returns the description of `config.start`, an OASIS model, which may be a checkpoint.
+/// Reads the architecture and settings of the OASIS model from which the run starts. `config.start`
+/// may be a model folder or a training checkpoint.
 model::ModelDescription describe_start(const TrainConfig& config);
 
-/// Returns the description of the start model `config.start`, with the run's overrides in
-/// `settings` (such as the timestep) applied.
+/// Reads the architecture and settings of the start model `config.start`, and applies the run's
+/// overrides in `settings`, such as the timestep.
 model::ModelDescription describe_start(const TrainConfig& config, const ModelRecipe& settings);
 
-/// Whether the run fits the projector only in its own copy of the start model, and leaves
-/// `config.start` unchanged. The projectors of the two may then differ.
+/// Whether fitting the LQ projector changes only the run's copy of the start model, and not the
+/// original at `config.start`.
 bool fits_projector_only_in_copy(const TrainConfig& config);
 
-/// Returns the model that the key `start` names, even where `config.start` is the run's own copy.
+/// Returns the path of the original model that the key `start` names, never the run's copy of it.
 std::filesystem::path original_start(const TrainConfig& config);
 
 /// Returns the details for the error message when `config.start` is not a model, including the

@@ -111,8 +111,8 @@ TrainingRoom budget_of_this_rank(c10::Device device, int world) {
           std::min(world, gpu_count()), vram.shared};
 }
 
-/// Returns the minimum budget over all ranks, so that they choose the same plan. It also acts as a
-/// barrier: no rank can allocate before all have measured their free memory.
+/// Returns the smallest free VRAM and RAM of any rank, so that all ranks choose the same memory
+/// plan. It is also a barrier: no rank allocates before all have measured.
 TrainingRoom budget_of_all_ranks(c10::Device device, Comm& comm) {
   TrainingRoom budget = budget_of_this_rank(device, comm.world());
   budget.vram = std::ranges::min(comm.all_gather(budget.vram));
@@ -208,8 +208,8 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget) {
   const std::int64_t count = element_count(trained);
-  // A step needs fp32 gradients and the declared activations. Custom losses add nothing here: their
-  // weights are already loaded, and `trained` includes their parameters.
+  // The VRAM for one step: a 4-byte gradient per trained element, plus the activation memory that
+  // the user's code declares. Weights are not counted, because they are already on the GPU.
   const std::int64_t step = 4 * count + config.needs.activation_bytes;
   const std::int64_t state = optimizer_bytes(count, config, budget.world);
   const TrainingPlan resident{Recompute::off, false, step + state,
@@ -293,8 +293,8 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
   if (!config.data.automatic_threads) return;
   const MachineShare share = share_of_machine(comm);
   const std::int64_t ram = available_memory();
-  // The RAM for everything but the loader. Assume half of it, unless an OASIS model allows an
-  // estimate.
+  // The RAM that training needs apart from the data loader. It is estimated below for an OASIS
+  // model, and assumed to be half of the available RAM for other models.
   std::int64_t others = ram / 2;
   if (config.trains_oasis() && device.is_cpu()) {
     TrainConfig planned = config;

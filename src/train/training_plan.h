@@ -38,14 +38,13 @@ struct TrainingPlan {
   bool offload = false;
   std::int64_t vram = 0;  ///< bytes per GPU, including the allocator's cache
   std::int64_t host = 0;  ///< peak bytes of RAM per machine, reached while saving a model
-  /// The part of `host` that belongs to the data loader: its working memory, and the prefetched
-  /// samples if `data.ahead` is `auto`. A run is never refused because of this part, since the
-  /// first is only a rough estimate and the second shrinks to fit.
+  /// The bytes of `host` that the data loader takes: its working memory, plus its prefetched
+  /// samples if `data.ahead` is `auto`. This is a rough estimate, so it never causes a run to be
+  /// refused.
   std::int64_t loader = 0;
 
-  /// `of_vram` and `of_host` return the bytes that count against `budget.vram` and `budget.host`.
-  /// If the GPU shares its memory with the host, each includes the other, except that
-  /// `of_vram` leaves out `loader`.
+  /// The bytes that this plan takes from `budget.vram` and from `budget.host`. If the GPU shares
+  /// the host's memory, both return `vram + host`, except that `of_vram` subtracts `loader`.
   std::int64_t of_vram(const TrainingRoom& budget) const {
     return vram + (budget.shared ? host - loader : 0);
   }
@@ -53,8 +52,8 @@ struct TrainingPlan {
     return host + (budget.shared ? vram : 0);
   }
 
-  /// Whether the plan fits in `budget`. Host RAM that is separate from the VRAM is checked only if
-  /// the plan offloads the optimizer state. Other plans need much RAM only briefly, and can swap.
+  /// Whether the plan fits in `budget`. With a discrete GPU, host RAM is checked only if the plan
+  /// offloads the optimizer state, since other plans need much RAM only briefly and can swap.
   bool fits(const TrainingRoom& budget) const {
     return of_vram(budget) <= budget.vram &&
            (!offload || budget.host == 0 || host - loader <= budget.host);
@@ -66,10 +65,9 @@ struct TrainingPlan {
 TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
                           const TrainingRoom& budget);
 
-/// Returns the memory plan for a model that is not an OASIS model, and is already on the GPU. The
-/// size of its activations is unknown, so the optimizer state is offloaded if it would take more
-/// than half of the remaining VRAM. That rule is skipped if the GPU shares its memory with the
-/// host.
+/// Returns the memory plan for a non-OASIS model that is already on the GPU. Its activation size is
+/// unknown, so `train.offload: auto` moves the optimizer state to host RAM if it does not fit, or
+/// would take more than half of a discrete GPU's remaining VRAM.
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget);
 
@@ -78,10 +76,10 @@ TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& c
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
                               const TrainingRoom& budget);
 
-/// Chooses the memory plan for an OASIS model from the memory that is free now, and logs it on rank
-/// 0. All ranks must call this before loading the model. On the CPU, `auto` means off. Throws
-/// `oasis::Error` (out_of_memory) if no plan fits, unless the user has set both `train.recompute`
-/// and `train.offload`.
+/// Chooses gradient checkpointing and optimizer offloading for an OASIS model from the free memory,
+/// and logs the plan. On the CPU, both default to off. All ranks must call this before loading the
+/// model. Throws `oasis::Error` (out_of_memory) if no plan fits, unless the user has set both
+/// `train.recompute` and `train.offload`.
 TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& comm);
 
 /// Chooses the memory plan for a model that is not an OASIS model, whose parameters are `trained`.

@@ -13,8 +13,8 @@
 namespace oasis::train {
 namespace {
 
-/// Throws if the run changes the adapter's settings so that the adapter weights stored in the start
-/// model no longer fit its tensors.
+/// Throws if this run's adapter settings give the adapter other tensor shapes than the adapter
+/// weights in the start model have.
 void require_fit_to_start(const TrainConfig& config) {
   const std::string changes = adapter_changes_since_start(config);
   if (changes.empty()) return;

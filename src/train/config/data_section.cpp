@@ -78,8 +78,8 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   for (const std::int64_t interval : data.intervals) {
     config::require_range<std::int64_t>(node, "intervals", interval, 1, data::kLargestInterval);
   }
-  // Store the default, [1], as an empty list. Packing can then resume in a folder whose recorded
-  // settings have no `data.intervals`.
+  // Store the default, [1], as an empty list, which packing does not record. Packing can then
+  // resume in a folder that was begun without `data.intervals`.
   if (std::ranges::all_of(data.intervals, [](std::int64_t k) { return k == 1; })) {
     data.intervals.clear();
   }

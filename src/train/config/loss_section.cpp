@@ -11,9 +11,9 @@ namespace {
 using config::ConfigNode;
 namespace fs = std::filesystem;
 
-/// Returns the path of the weight file that `key` gives, or `name` if the key is not set. If the
-/// file is `needed` but does not exist, returns the file of that name that oasis-models has
-/// installed. If there is none either, adds the path to `missing` and returns an empty path.
+/// Returns the path of the weight file that `key` gives (default: `name`). A `needed` file that is
+/// not at that path is looked for among the installed models. If that fails too, the path is added
+/// to `missing`, and the result is empty.
 fs::path published_weights(const ConfigNode& node, const std::string& key, const char* name,
                            const char* use, bool needed, Missing& missing) {
   if (!node.has(key) && !needed) return {};
@@ -24,9 +24,9 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
   return fetched;
 }
 
-/// Finds the two weight files of the DISTS loss. The backbone is the VGG-16 of `loss.lpips_trunk`,
-/// even if LPIPS is off; if LPIPS uses AlexNet, it is the installed VGG-16. The DISTS weights are
-/// looked for beside the backbone, and then among the installed models.
+/// Sets the paths of the DISTS loss's two weight files in `loss`. Its VGG-16 backbone comes from
+/// `loss.lpips_trunk`, or from the installed models if that key is for AlexNet. The DISTS weights
+/// are looked for beside the backbone, then among the installed models.
 void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missing) {
   const auto installed = [&missing](const fs::path& name, const char* use) {
     fs::path file = catalogue::installed_file(name);

@@ -24,7 +24,7 @@ void read_frames(const config::ConfigNode& node, const std::string& key, std::in
 std::filesystem::path existing(const config::ConfigNode& node, const std::string& key,
                                const char* use, Missing& missing);
 
-/// `has_samples` is true if the calling program supplies its own training samples.
+/// Reads the `data:` section. `has_samples` is true if the user's program supplies the samples.
 DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& missing);
 
 std::string read_degradation(const config::ConfigNode& node, const std::filesystem::path& file);
@@ -36,8 +36,8 @@ LossConfig read_loss(const config::ConfigNode& node, bool has_latent, const Supp
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
-/// Reads the `evaluation:` section, or returns nothing if it is absent or off. The names of the
-/// metrics and of the protocol are not checked here, but by `evaluation_options`.
+/// Reads the `evaluation:` section, or returns nothing if it is absent or off. Metric and protocol
+/// names are checked later, by `evaluation_options`.
 std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, Missing& missing);
 
 /// Calls the user's `Extensions::configure` with the `custom:` section, and returns the needs that
@@ -60,9 +60,8 @@ std::string adapter_changes_since_start(const TrainConfig& config);
 inline constexpr const char* kAdapterAdvice =
     "To add layers to OASIS and keep its keys, use an adapter (docs/library.md)";
 
-/// For a run with a custom model: throws an error that lists all keys in `root` that apply only to
-/// the built-in models. A key whose value is `off` is removed from `root` instead of being refused,
-/// and so is `start: off`.
+/// For a run with a custom model: throws an error that lists the keys in `root` that only built-in
+/// models support. Keys set to `off` are removed from `root`, not refused.
 void refuse_keys_of_oasis(const config::ConfigNode& root);
 
 /// The names under which oasis-models installs the weights of LPIPS.

@@ -3,7 +3,8 @@
 namespace oasis::train {
 namespace {
 
-// tests/compat/configurations_test.cpp checks that these are the parser's defaults.
+// The defaults that stage1.yaml listed explicitly up to version 0.4.
+// tests/compat/configurations_test.cpp checks that they equal the parser's defaults.
 constexpr const char* kFormerlyStatedDefaults = R"(
 projector_init_samples: 100
 projector: learns

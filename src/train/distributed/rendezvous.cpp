@@ -29,9 +29,9 @@ void await_rank(c10d::Store& store, const std::string& key, int rank, int awaite
   }
 }
 
-/// Runs on rank 0: gives this launch a new name, sends the name to every other rank, and returns
-/// it. A request in the store may be left over from a dead process, so each rank's latest request
-/// is answered again and again until that rank has joined.
+/// Runs on rank 0: picks a unique name for this launch of the job, sends it to the other ranks, and
+/// returns it. A request in `store` may come from a dead process, so rank 0 keeps answering each
+/// rank's latest request until that rank has joined.
 std::string announce_attempt(c10d::Store& store, int world, std::chrono::milliseconds timeout) {
   std::string attempt = fmt::format("attempt_{}", store.add("attempts", 1));
   const auto deadline = std::chrono::steady_clock::now() + timeout;
@@ -65,8 +65,8 @@ std::string rendezvous(c10d::Store& store, int rank, int world, std::chrono::mil
   std::string attempt =
       rank == 0 ? announce_attempt(store, world, timeout) : ask_for_attempt(store, rank, timeout);
   store.set(joined_key(attempt, rank), std::string("yes"));
-  // Wait for rank 0 last. It joins only after all other ranks, so a timeout would otherwise blame
-  // it for another rank's absence.
+  // Wait for rank 0 last. It joins after all other ranks, so waiting for it first would make a
+  // timeout name rank 0 when another rank is missing.
   for (int other = world - 1; other >= 0; --other) {
     await_rank(store, joined_key(attempt, other), rank, other, timeout);
   }

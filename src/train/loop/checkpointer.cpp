@@ -41,9 +41,8 @@ void Checkpointer::judge(std::int64_t step, bool finite, std::optional<double> g
   const bool is_retry = std::exchange(last_judged_, step) == step;
   const bool covers_model = is_retry || config_.optimizer.updates_model(step - 1);
   if (covers_model) model_skipped_ = !finite;
-  // After a skipped model update, ignore finite steps that train only the critic (such as a
-  // discriminator). They say nothing about the model's gradient, so they must neither reset the
-  // count of skipped updates nor prove a checkpoint good.
+  // If the model's last update was skipped, ignore a step that trained only the critic (such as a
+  // discriminator) with a finite gradient. It does not show that the model has recovered.
   if (finite && model_skipped_) return;
   const bool had_collapsed = health_.astray();
   health_.add(step, finite, gain_db);
@@ -53,8 +52,8 @@ void Checkpointer::judge(std::int64_t step, bool finite, std::optional<double> g
     if (comm_.rank() == 0) folder_.prove(unproved_.front());
   }
   if (!health_.astray()) return;
-  // The PSNR gain has collapsed. If the whole window of measured gains lies after a checkpoint,
-  // never mark that checkpoint as good, even if the run recovers later.
+  // The PSNR gain over bicubic has collapsed in the last `kWindow` measurements. Pending
+  // checkpoints from before those steps must never be marked as good, even if the run recovers.
   std::erase_if(unproved_, [&](std::int64_t saved) { return saved + RunHealth::kWindow <= step; });
   if (had_collapsed || comm_.rank() != 0) return;
   log::warn(
@@ -77,8 +76,8 @@ void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
   state.best_gain = health_.best_gain();
   state.composition = composition_.current();
   state.shards = {std::move(shard)};
-  // Until a checkpoint has proved good, one older checkpoint is kept as a fallback. A new run does
-  // not use one from its first few steps for that, since those are cheap to repeat.
+  // Choose which checkpoints to keep. Until one is marked as good, an older one stays as a fallback
+  // against divergence. A new run needs none for its first steps, which are cheap to repeat.
   const Retention retention{
       .keep_last = config_.keep_last,
       .fallback_from = resumed_at_ > 0 ? resumed_at_ : config_.stop_after_skipped,
@@ -98,8 +97,8 @@ void Checkpointer::add_checkpoint(const TrainingState& state) {
 
 void Checkpointer::confirm_stop(std::int64_t step) const {
   if (unproved_.empty() || unproved_.back() != step) {
-    // A full disk leaves no way to report this failure in a file, so a job script can choose a
-    // distinct exit code for it.
+    // The last step was not saved. A job script can choose a distinct exit code for this failure,
+    // since a full disk prevents reporting it in a file.
     const char* requested = std::getenv("OASIS_UNSAVED_EXIT_CODE");
     const int code = requested == nullptr ? 0 : std::atoi(requested);
     throw Error(code > 0 && code < 126 ? static_cast<ExitCode>(code) : ExitCode::failed,

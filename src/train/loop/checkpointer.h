@@ -43,7 +43,7 @@ class Checkpointer {
   void confirm_stop(std::int64_t step) const;
 
  private:
-  /// Registers a checkpoint that the run has just saved or resumed from as not yet proved good, and
+  /// Adds a checkpoint that was just saved or loaded to those that wait to be marked as good, and
   /// copies its configuration to run.json.
   void add_checkpoint(const TrainingState& state);
   [[noreturn]] void end_diverged() const;

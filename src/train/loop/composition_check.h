@@ -13,8 +13,8 @@ namespace oasis::train {
 /// the custom losses. On a resume, checks that these are the same as in the checkpoint.
 class CompositionCheck {
  public:
-  /// `warns` should be true on one rank only, so that each warning is logged once. `bases` lists
-  /// the models that a custom model has loaded (`model::record_bases`).
+  /// Set `warns` on one rank only, so that each warning is logged once. `bases` is the YAML list of
+  /// the pretrained models that a user's custom model is built on (`model::record_bases`).
   CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions, bool warns,
                    const std::string& bases = {});
 
@@ -23,9 +23,9 @@ class CompositionCheck {
   /// parameters have. `checkpoint` is the name to use in these messages.
   void resume_from(const RunComposition& saved, const std::string& checkpoint);
 
-  /// Records the names of a step's custom loss values, which are known only once the losses have
-  /// run. After a resume, warns if they differ from the checkpoint's. Steps that update the model
-  /// and steps that train only the critic are compared separately, once each.
+  /// Records the names of the values that the user's losses returned in one step. After a resume,
+  /// warns if the checkpoint has other names. This is checked once for a step that updates the
+  /// model, and once for a step that trains only the critic (such as a discriminator).
   void add_step(bool updates_model, const std::set<std::string>& loss_values);
 
   const RunComposition& current() const { return current_; }

@@ -17,7 +17,7 @@ class IsolatedPass {
   IsolatedPass(TrainableModel& model, c10::Device device)
       : buffers_(model.stored_buffers(), device),
         device_generator_(at::globalContext().defaultGenerator(device)) {
-    // Switching the mode lets the model drop any values that it has cached from earlier weights.
+    // Toggle training mode, so that the model can drop values cached from earlier weights.
     model.set_training_mode(true);
     model.set_training_mode(false);
   }

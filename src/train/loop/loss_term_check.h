@@ -18,15 +18,15 @@ class LossTermCheck {
   /// Inspects the autograd graphs of the custom loss `values` of one micro-batch.
   void add(const std::vector<LossValue>& values, const TrainableModel::Output& output,
            const TrainableModel& model, const nn::NamedTensors& trained);
-  /// Logs a warning for each mistake found. Call it after the step's autograd graphs have been
-  /// freed: a leaf tensor that was freed with them is only a temporary, such as the input of a
-  /// gradient penalty, and is not reported.
+  /// Logs a warning for each mistake that `add` found. Call it after the step's autograd graphs are
+  /// freed, so that temporary leaf tensors (such as a gradient penalty's input) are not reported.
   void warn() const;
 
  private:
   using WeakTensor = c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl>;
   struct Value {
-    /// Whether the value is an auxiliary loss, or its gradient reaches a trained parameter.
+    /// True if this loss value needs no warning: its gradient reaches a trained parameter, or it is
+    /// marked as auxiliary.
     bool is_fine = false;
     std::vector<WeakTensor> untrained;
   };

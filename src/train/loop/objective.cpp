@@ -137,8 +137,8 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
 
   if (!batch.critic_only) add_value(values, "loss", fraction * total.detach());
   for (const auto& [name, value] : terms) add_value(values, "loss/" + name, fraction * value);
-  // This may run the decoder. It comes after the backward pass, so that the decoder can reuse the
-  // memory of the DiT's activations.
+  // Measure the PSNR gain over bicubic. This may run the decoder, so it comes after the backward
+  // pass has freed the DiT's activations.
   add_gains(values, trained_, pass, batch, /*may_decode=*/with_gain);
 }
 

@@ -18,8 +18,8 @@ namespace oasis::train {
 /// Holds the model and its losses, and computes the gradients for a batch of samples.
 class Objective {
  public:
-  /// `plan` is the memory plan, which exists before loading only for an OASIS model. `warns` should
-  /// be true on one rank only, which then checks the user's code for common mistakes.
+  /// Builds the model and its losses. `plan` is the memory plan of an OASIS model, and empty for
+  /// other models. Set `warns` on one rank only, which then checks the user's code for mistakes.
   Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
             const std::optional<TrainingPlan>& plan, bool warns = false);
 
@@ -27,11 +27,11 @@ class Objective {
   const std::string& bases() const { return trained_.bases; }
   ResultCheck& result_check() { return result_check_; }
   const MakeUpscaler& make_upscaler() const { return trained_.make_upscaler; }
-  /// With true, rounds the weights to the precision in which the model is saved. With false,
-  /// restores the frozen weights; the optimizer must restore the trained ones.
+  /// If `on`, rounds the model's weights to the dtype in which they are saved. Otherwise restores
+  /// the frozen weights, and leaves the trained ones for the optimizer to restore.
   void round_as_stored(bool on) const { trained_.round_as_stored(on); }
-  /// Returns the initial values of the optimizer's master weights, before they were rounded to the
-  /// training precision. Call it only once, since it may move them out of this object.
+  /// Returns the initial weights at full precision, for the optimizer's master copy. Call it only
+  /// once, since it may move them out of this object.
   checkpoint::StateDict take_unrounded() {
     return trained_.start.empty() ? model().unrounded() : std::move(trained_.start);
   }
@@ -39,8 +39,8 @@ class Objective {
   AdamW::Parameters parameters() const;
 
   /// Runs the forward and backward pass of one micro-batch, which is `fraction` of this rank's
-  /// batch, and adds its losses to `values`. With `with_gain`, also measures the PSNR gain over
-  /// bicubic upscaling when no loss needs decoded frames.
+  /// batch. Adds its losses and its PSNR gain over bicubic to `values`. If no loss decodes frames,
+  /// the gain is measured only if `with_gain` is true.
   void backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
                 double fraction, bool with_gain, DeviceValues& values);
   /// Returns the names of the custom loss values that have been computed since the last call.
@@ -57,11 +57,11 @@ class Objective {
 
   const TrainConfig& config_;
   c10::Device device_;
-  /// Whether `Extensions::on_step` is set. All loss values are then computed for it, even in steps
-  /// that train only the critic.
+  /// Whether the user has set a step callback (`Extensions::on_step`). If so, every step computes
+  /// all loss values, even a step that does not update the model.
   bool has_callback_;
-  /// Whether the model's output has yet to be checked for unregistered tensors. The first forward
-  /// pass that trains the model does this.
+  /// True until the first training pass has checked that the model's output depends on no tensor
+  /// that requires a gradient but is not a registered parameter.
   bool checks_graph_;
   /// Checks the user's loss terms in the first step that updates the model, and is empty
   /// afterwards.

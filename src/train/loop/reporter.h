@@ -26,8 +26,8 @@ class Reporter {
         loader_watch_(can_repeat),
         untimed_steps_left_(untimed_steps(config, world)) {}
 
-  /// Opens the log to record the steps after `step`. Only rank 0 calls this. On the other ranks the
-  /// log stays closed, and `add_step` does nothing.
+  /// Opens the log to record the steps after `step`. Call it on rank 0 only; `add_step` does
+  /// nothing on the other ranks.
   void begin(std::int64_t step);
   void add_step(std::int64_t step, const StepResult& result);
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);

@@ -26,9 +26,9 @@
 namespace oasis::train {
 namespace {
 
-// The largest relative differences between two runs of the same weights that a GPU's
-// nondeterministic order of summation can explain. In bf16 that order changes how values are
-// rounded, and a whole model amplifies these errors more than a single adapter hook does.
+// Tolerances for the relative difference between two runs with the same weights, which a GPU's
+// nondeterministic summation causes. In bf16 a whole model amplifies rounding errors more than one
+// adapter hook does, so it gets a larger tolerance.
 constexpr double kFp32Tolerance = 1e-4, kBf16HookTolerance = 4e-3, kBf16ModelTolerance = 2e-2;
 
 /// Returns the relative error |second() - own| / |own|. Returns infinity if `second` throws or
@@ -87,7 +87,7 @@ ResultCheck::ResultCheck(const TrainConfig& config, c10::Device device, Extensio
       extensions_(std::move(extensions)),
       is_active_(is_active && (extensions_.model || !config.adapter.empty())) {
   if (!is_active_ || extensions_.model) return;
-  // Ignore a failure here: `check` tries again, and reports it.
+  // If building the adapter fails here, `check` tries again and reports the error.
   failure_of([this] { second_adapter_ = make_second_adapter(); });
 }
 
@@ -103,8 +103,8 @@ Extensions ResultCheck::observed_extensions() {
   return observed;
 }
 
-// The second adapter gets another seed than the run, because inference may build an adapter with
-// any seed. (A custom model, in contrast, is always built with the run's seed.)
+// Builds a second instance of the run's adapter. It gets a different seed than the run's, because
+// inference may build the adapter with any seed.
 std::shared_ptr<model::Adapter> ResultCheck::make_second_adapter() const {
   model::ModelDescription about = describe_start(config_, config_);
   at::manual_seed(~config_.seed);
@@ -140,8 +140,8 @@ double ResultCheck::compare_models(TrainableModel& model) {
   // throws an exception that can be caught.
   const std::int64_t free = available_memory();
   if (free > 0 && free < 2 * model_bytes_) throw Error("a second instance does not fit in memory");
-  // Copy the state before building the second model. If the user's factory resets a network that
-  // both instances share, loading these copies restores it.
+  // Copy the weights and buffers before building a second instance of the model. The user's factory
+  // may reset a network that both instances share, and loading the copies then restores it.
   const auto weights = copy_to_host(model.trained()),
              buffers = copy_to_host(model.stored_buffers());
   const model::NetworkLoads not_recorded_as_bases(/*inference=*/false);
@@ -169,8 +169,8 @@ void ResultCheck::check(TrainableModel& model) {
           : "the custom model";
   double difference = 0;
   const std::string problem = failure_of([&] {
-    // Both instances run without reseeding in between, so they draw different random numbers. This
-    // reveals dropout or noise that stays on in evaluation mode.
+    // Run the trained and the reloaded instance without reseeding in between. Dropout or noise that
+    // stays on in evaluation mode then shows as a difference.
     const IsolatedPass isolated(model, device_);
     difference = is_adapter ? compare_adapters(model) : compare_models(model);
   });

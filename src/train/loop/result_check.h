@@ -23,14 +23,14 @@ class ResultCheck {
   /// The check is disabled unless `is_active` is true and the run has an adapter or a custom model.
   ResultCheck(const TrainConfig& config, c10::Device device, Extensions extensions, bool is_active);
 
-  /// Returns the extensions with which to build the run's model. Their model factory is wrapped to
-  /// measure the model's RAM, which tells later whether a second instance would fit.
+  /// Returns the user's extensions, with the model factory wrapped to measure the model's RAM.
+  /// Build the run's model from these, so that the check knows whether a second instance fits.
   Extensions observed_extensions();
   /// Keeps the first clip of the batch `lq` as the input on which the two instances are compared.
   void set_sample(const at::Tensor& lq);
 
-  /// Call this after saving a checkpoint. The first call checks the run's adapter; later calls, and
-  /// calls for a custom model, do nothing.
+  /// Call this after saving a checkpoint. The first call checks that the run's adapter, if any,
+  /// gives the same output when reloaded. Later calls do nothing.
   void after_save(TrainableModel& model);
   void at_end(TrainableModel& model);
 

@@ -27,13 +27,12 @@ class TestSets {
   virtual bool are_scored(const ValidationRecord& record, std::int64_t step) const = 0;
 
   /// Evaluates the model on each test set that has no scores for `step` in `record`. A set that
-  /// fails gets a warning and no score. SIGINT or SIGTERM ends the evaluation early; at step 0 it
-  /// also throws.
+  /// fails gets a warning and no score. On SIGINT or SIGTERM, returns early, or throws if `step` is
+  /// 0.
   virtual SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                           const ValidationRecord& record) = 0;
 
-  /// The scores of the start model, which is evaluated before the run builds the model that it
-  /// trains.
+  /// The scores of the start model (the weights from which training begins).
   SetScores of_start;
 };
 

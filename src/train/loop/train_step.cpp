@@ -112,8 +112,8 @@ void TrainStep::use_training_weights() {
 MakeUpscaler TrainStep::result_upscaler() {
   const auto* network = dynamic_cast<const TrainableCompact*>(&model());
   if (network == nullptr) return make_upscaler();
-  // Build a per-frame network from the optimizer's fp32 weights. Inference keeps such a network's
-  // biases in fp32, whereas the model in training may hold them in bf16.
+  // The model is a Compact (per-frame) network. Rebuild it from the optimizer's fp32 weights,
+  // because inference needs its biases in fp32, and training may hold them in bf16.
   return [this, network,
           weights = optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master")] {
     return network->for_inference(weights, {device_, precision_from(config_.precision, device_)});
@@ -188,14 +188,14 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   result.finite = !update.skipped;
   result.updates_model = updates_model;
   result.moved_model = update.moved_model;
-  // RssAnon leaves out packed samples, which are mapped files that the kernel can evict.
+  // On the CPU, report RssAnon. It excludes memory-mapped sample files, which the kernel can evict.
   result.memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory();
   result.seconds = seconds_since(start);
   return result;
 }
 
-// All values are packed into one tensor, so that a step needs only one all-reduce and one copy to
-// the host for them.
+// Combines the logged values, signals and save requests of all ranks. They are packed into one
+// tensor, so that this takes only one all-reduce and one copy to the host.
 StepResult TrainStep::reduce_over_ranks(const DeviceValues& values, double waited) const {
   const std::vector<double> events = {waited, static_cast<double>(pending_signal() == SIGTERM),
                                       static_cast<double>(pending_signal() == SIGINT),

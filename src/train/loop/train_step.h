@@ -51,8 +51,8 @@ class TrainStep {
   /// back. All ranks must call both functions.
   void use_result_weights();
   void use_training_weights();
-  /// Returns a factory of upscalers that run the model as inference would after saving it at this
-  /// step. All ranks must call this. Rank 0 may use the factory after `use_result_weights`, until
+  /// Returns a factory of upscalers that behave like the model saved at this step. All ranks must
+  /// call this. Use the factory only on rank 0, between `use_result_weights` and
   /// `use_training_weights`.
   MakeUpscaler result_upscaler();
 
@@ -61,13 +61,12 @@ class TrainStep {
   bool can_repeat() const { return source_->can_repeat(); }
   void stop_loader() { loader_.reset(); }
 
-  /// Runs the step that follows `steps_done` steps. If no loss needs decoded frames, only the first
-  /// `decoded` micro-batches are decoded, to measure their PSNR gain over bicubic upscaling. If any
-  /// rank cannot load a sample, all ranks throw `DataFailure` before the weights or the optimizer
-  /// change.
+  /// Runs training step `steps_done + 1`. If no loss decodes frames, the first `decoded`
+  /// micro-batches are still decoded, to measure their PSNR gain over bicubic. If any rank cannot
+  /// load a sample, all ranks throw `DataFailure` before the update.
   StepResult run(std::int64_t steps_done, std::int64_t decoded);
-  /// Whether the next batch has a finite gradient, for both the model and the critic. The weights
-  /// do not change.
+  /// Runs the next batch without updating any weights, and returns whether all gradients are
+  /// finite.
   bool has_finite_gradient(std::int64_t steps_done);
 
  private:

@@ -78,8 +78,8 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       on_step_(extensions.on_step),
       training_(config_, std::move(source), device, comm_, extensions),
       validator_(config_, *comm_, std::move(validation), std::move(test_sets)) {
-  // Record which model the run starts from. Skip this if `start` is a checkpoint: a real run has
-  // copied it to a model folder by now, so this is a dry run, which saves nothing.
+  // Record which model the run starts from, unless `start` is a checkpoint. That happens only in a
+  // dry run, which saves nothing and so needs no record.
   if (!extensions.model && !config_.start.empty() &&
       !catalogue::model_at(config_.start).checkpoint) {
     state_.origin = run_origin(config_, config_.output);
@@ -98,8 +98,8 @@ bool Trainer::Loop::resume() {
   training_.restore(*saved);
   validator_.restore(*saved);
   checkpointer_.continue_from(*saved);
-  // If no step is left, keep the checkpoint's configuration. A custom model is saved with the
-  // settings in this text, which must be those that it was trained with.
+  // If the run is already complete, keep the checkpoint's configuration, so that a custom model is
+  // saved with the settings that it was trained with.
   if (saved->step >= config_.steps) config_.text = saved->config;
   state_.step = saved->step;
   state_.skipped = saved->skipped;
@@ -150,8 +150,8 @@ void Trainer::Loop::record_scores() {
 }
 
 StepResult Trainer::Loop::take_step() {
-  // Choose how many micro-batches to decode for the PSNR gain. A user's callback gets the gain of
-  // the whole batch in every step, unless `ExtensionNeeds::frames` is false.
+  // Choose how many micro-batches to decode for measuring the PSNR gain over bicubic: all if a
+  // user's callback reports it, one if the divergence check needs it, and otherwise none.
   const bool reports_gain = on_step_ && config_.needs.frames;
   const bool needs_gain = checkpointer_.needs_gain(state_.step + 1);
   const std::int64_t decoded = reports_gain ? config_.global_batch : needs_gain ? 1 : 0;
@@ -213,8 +213,8 @@ void Trainer::Loop::save_after_data_failure() {
 
 DryRun Trainer::Loop::dry_run() try {
   training_.start_loader(0);
-  // Steps come in rounds of `updates` (`optimizer.critic_updates`). Every step trains the critic,
-  // but only the last step of a round also updates the model.
+  // The model is updated once every `updates` steps (`optimizer.critic_updates`), first at step
+  // `first`. The other steps train only the critic, such as a discriminator.
   const std::int64_t first = config_.optimizer.next_model_step(0), updates = first + 1;
   bool finite = true;
   const auto seconds_of = [&](std::int64_t step, std::int64_t decoded) {

@@ -14,8 +14,8 @@ struct DryRun {
   bool finite = true;           ///< false if a loss or gradient was NaN or infinite
 };
 
-/// The implementation of `Trainer`, which documents the public functions. It decides when to step,
-/// log, validate and save, and leaves each of these tasks to one of its members.
+/// The training loop behind `Trainer`; see that class for the public functions. It decides when to
+/// step, log, validate and save.
 class Trainer::Loop {
  public:
   Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,

@@ -29,8 +29,8 @@ Validator::Validator(const TrainConfig& config, Comm& comm, Validation validatio
 void Validator::restore(TrainingState& state) {
   if (!state.validation) {
     const auto best = derive_validation(state, read_curves(config_.output), step_of_model(best_));
-    // Earlier releases stored no score in best/, so add it. If that fails, the next validation
-    // renames best/ instead of overwriting it.
+    // A best/ folder from an earlier release has no score file, so write one. A failure is
+    // harmless: the next validation then renames best/, and nothing is overwritten.
     if (best && comm_.rank() == 0 && !read_score(best_)) {
       failure_of([&] { write_score(best_, *best); });
     }
@@ -53,8 +53,8 @@ bool Validator::is_due(std::int64_t step) const {
 }
 
 bool Validator::is_missing(std::int64_t step) const {
-  // At the last step, the score must include the current `train.best_metric`. At an earlier step
-  // any score will do, because a changed metric takes effect at the next validation.
+  // Check whether `step` has a validation score. At the last step it must include the current
+  // `train.best_metric`. Earlier, any metric will do, since another validation follows.
   const bool is_scored = step >= config_.steps && selecting_set_.empty()
                              ? scores(step).last.has_value()
                              : record_.latest && record_.latest->step == step;
@@ -76,8 +76,8 @@ void Validator::validate_start(TrainStep& training, Reporter& reporter) {
   if (config_.start.empty() && !config_.supplied.model) return;
   if (validation_ && comm_.rank() == 0) score(training.model(), reporter, 0);
   if (test_sets_) {
-    // A built-in start model was already scored from its folder. A custom model is scored now, with
-    // its initial weights.
+    // Record the test set scores for step 0. A built-in start model has been scored already; a
+    // custom model is scored now.
     record_test_sets(config_.supplied.model ? score_test_sets(training, training.make_upscaler(), 0)
                                             : test_sets_->of_start,
                      reporter);

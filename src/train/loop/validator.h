@@ -17,10 +17,9 @@ struct ValidationResult {
   LogRow row;
 };
 
-/// A function that validates `model`, whose weights are those that would be saved at `step`. Rank 0
-/// calls it with gradients disabled. At step 0 it returns the start model's scores, or an empty
-/// `row` if there are none. At later steps it may abort on a signal by calling
-/// `throw_if_interrupted`.
+/// Validates `model` at `step`; rank 0 calls it with gradients disabled. At step 0 it returns the
+/// start model's scores, or an empty `row` if there are none. At later steps it may abort on a
+/// signal by calling `throw_if_interrupted`.
 using Validation = std::function<ValidationResult(TrainableModel& model, std::int64_t step)>;
 
 /// Validates the model, evaluates it on the test sets, and maintains `best/`. All ranks make the
@@ -40,8 +39,7 @@ class Validator {
   TrainingState recorded_in(TrainingState state) const;
   const ValidationRecord& record() const { return record_; }
 
-  /// Whether `step` is scheduled for validation and evaluation. This does not check that the run
-  /// has either.
+  /// Whether `step` is the last step or a multiple of the validation interval.
   bool is_due(std::int64_t step) const;
   /// Whether a validation is due at `step`, but there is no score for it.
   bool is_missing(std::int64_t step) const;
@@ -72,8 +70,8 @@ class Validator {
   /// Returns the score history that decides which model is kept in `best/`: that of the validation
   /// clips, or of the test set that `train.best_metric` names.
   ScoreHistory selecting_history() const;
-  /// Saves the model as `best/` if `competes` is true and its latest score is the best so far. All
-  /// ranks must call this, but only rank 0's value of `competes` is used.
+  /// Saves the model as `best/` if its latest score is the best so far, unless `competes` is false
+  /// on rank 0. All ranks must call this.
   void update_best(TrainStep& training, std::int64_t step, bool competes);
   /// Returns whether the model with the score `candidate` should become `best/`. If the existing
   /// `best/` was scored with another metric or other clips, renames that folder to keep it.

@@ -16,9 +16,9 @@
 namespace oasis::train {
 namespace {
 
-/// Returns the path that saving a model to `folder` should replace. If `folder` is a symlink, this
-/// is its target only if the target is empty, or holds the model that this run last saved there.
-/// Otherwise it is the link itself, so that nobody else's model is overwritten.
+/// Returns the path to replace when saving a model to `folder`. A symlink is followed only if its
+/// target is empty or holds the model that this run last saved there. Otherwise the link itself is
+/// replaced, so that another model is never overwritten.
 std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
                                         const std::filesystem::path& output) {
   std::filesystem::path resolved = resolve_output_folder(folder);
@@ -28,8 +28,8 @@ std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
   failure_of([&] {
     is_own = read_run_record(output).written[folder.filename()] == file_hash(target / "model.yaml");
   });
-  // A matching hash is not enough, since another run with the same settings writes the same model.
-  // A run.json beside the target shows that the target belongs to a run's folder.
+  // Follow the link only if its target is not inside a run's folder (marked by run.json). The hash
+  // behind `is_own` is not enough, since another run may have written an identical model.
   if (is_own && !exists(target.parent_path() / "run.json")) return resolve_output_folder(target);
   log::warn("{} links to {}, which is not this run's own folder: only the link is replaced",
             folder.string(), target.string());
@@ -79,7 +79,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
       try {
         checkpoint::write_safetensors(critic_file, of_losses, {{"format", "pt"}});
       } catch (const WorkKept& error) {
-        // The model itself is complete, so save it even though the critic's file is not in place.
+        // Only the file of the losses' parameters failed. Warn, and still save the model.
         log::warn("{}", error.what());
       }
     }

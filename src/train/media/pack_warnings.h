@@ -12,9 +12,9 @@ namespace oasis::train {
 /// records them. A setting that has its default value is omitted.
 data::PackSettings frame_order_settings(const DataConfig& data);
 
-/// For a run whose `data.train` holds `count` packed (already degraded) samples. Warns of settings
-/// that cannot take effect after packing: another degradation or frame order, and validation or
-/// excluded clips that were packed too. Also warns if the run would see each sample too often.
+/// Warns of problems with the `count` packed (already degraded) samples in `data.train`: they were
+/// packed with another degradation or frame order, they include validation or excluded clips, or
+/// the run would repeat each one too often.
 void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn);
 
 }  // namespace oasis::train

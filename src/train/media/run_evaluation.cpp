@@ -51,8 +51,7 @@ eval::RepeatedEvaluation make_evaluator(const TrainConfig& config) try {
   throw Error(error.code(), with_key_names(error.what()));
 }
 
-/// Returns "SET/METRIC", the name of a score in `train.best_metric`. The log uses the same name
-/// with the prefix "evaluation/".
+/// Returns a score's name, "SET/METRIC", as `train.best_metric` spells it.
 std::string score_name(const EvaluatedSet& set, const std::string& key) {
   return utf8_name(set.name + "/" + key);
 }

@@ -50,7 +50,7 @@ class RunEvaluation final : public TestSets {
   /// The bytes of VRAM and of host RAM that training will hold between its steps, but has not
   /// allocated yet when the evaluation is planned.
   std::int64_t held_on_device_ = 0, held_on_host_ = 0;
-  /// The bytes of the second copy of the model's weights that an evaluation makes.
+  /// The size in bytes of the copy of the model's weights that an evaluation makes.
   std::int64_t weight_copy_bytes_ = 0;
   std::optional<std::int64_t> disk_bytes_;  ///< the result of `plan`, once it has been called
 };

@@ -23,9 +23,8 @@ constexpr double kCheckSigma = 0.8, kLowestPsnr = 20;
 
 double psnr_of_error(double mse) { return 10 * std::log10(4 / mse); }
 
-/// Whether a crop is neither flat nor like noise. Even an intact model would fail the check on
-/// other crops: the linear baseline is exact on flat ones, and no autoencoder can reconstruct
-/// noise.
+/// Whether the crop `hq` is suitable for testing a model's weights: neither flat nor noise-like. On
+/// flat or noise-like crops, even an intact model would fail the test.
 bool is_textured(const at::Tensor& hq) {
   const at::Tensor variance_in_blocks = hq.square().mean() - at::avg_pool2d(hq, 4).square().mean();
   return detail_weights(hq).mean().item<double>() >= 0.1 &&

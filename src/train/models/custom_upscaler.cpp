@@ -21,8 +21,8 @@
 namespace oasis::train {
 namespace {
 
-/// Weightless copies of the OASIS networks that a custom model has loaded. Inference takes the
-/// allowed clip sizes and its memory estimates from them.
+/// The architectures, without weights, of the OASIS networks that a user's custom model has loaded.
+/// Inference uses them to find the allowed clip sizes and to estimate memory.
 using NetworkOutlines = std::vector<std::shared_ptr<const model::ClipModel>>;
 
 NetworkOutlines take_outlines(model::NetworkLoads& observed) {
@@ -54,8 +54,8 @@ class CustomUpscaler final : public model::ClipModel {
   }
 
   at::Tensor upscale(const at::Tensor& lq) override {
-    // Turn inference mode off. A model in training may cache tensors here, and its next backward
-    // pass could not use inference tensors.
+    // Turn inference mode off. A model that is being trained may cache tensors during this call,
+    // and autograd cannot use tensors created in inference mode.
     const c10::InferenceMode ordinary_tensors(false);
     const at::NoGradGuard no_grad;
     const model::NetworkLoads decodes_in_parts(/*inference=*/true);
@@ -123,7 +123,7 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
                                                        const model::LoadOptions& options) {
   check_files(folder);
   const auto settings = saved_settings(folder);
-  // These calls mark both keys as known, even if the user's program never reads them.
+  // `has` marks a key as read, so these two are never reported as unknown keys.
   settings->has("custom");
   settings->has("bases");
   configure_inference(*settings, extensions.configure);

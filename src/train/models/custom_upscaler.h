@@ -17,9 +17,9 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
                                                        const model::ModelFolder& folder,
                                                        const model::LoadOptions& options);
 
-/// Returns a factory of upscalers that run `model`, a custom model in training, without copying it.
-/// The model must outlive them. `observed` lists the OASIS networks that the model loaded when it
-/// was built; this call moves their descriptions out of it.
+/// Returns a factory of upscalers that run the user's custom `model` without copying it, so `model`
+/// must outlive them. `observed` lists the OASIS networks that `model` loaded when it was built;
+/// its entries are moved from.
 MakeUpscaler borrow_as_upscaler(TrainableModel& model, model::NetworkLoads& observed,
                                 c10::Device device);
 

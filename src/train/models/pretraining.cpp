@@ -22,8 +22,8 @@ at::Tensor noise_like(const at::Tensor& latent) {
   return at::randn(latent.sizes()).to(latent.device(), /*non_blocking=*/true);
 }
 
-/// The common part of all pretraining tasks: a base model in which only some weight files are
-/// trained. A parameter's name starts with that of its file, as in "dit.NAME" or "decoder.NAME".
+/// The base class of the pretraining tasks, each of which trains some of a model's weight files. A
+/// parameter's name starts with its file's name, as in "dit.NAME" or "decoder.NAME".
 class PretrainedBase : public TrainableModel {
  public:
   PretrainedBase(const model::ModelFolder& folder, const model::LoadOptions& options)
@@ -61,7 +61,8 @@ class PretrainedBase : public TrainableModel {
       for (auto& [name, tensor] : weights) tensor = tensor.to(precision);
       checkpoint::write_safetensors(model::raw_weights_file(folder, file), weights);
     }
-    // The old projector and head map were fitted to the old weights, so both are reset.
+    // Reset the LQ projector and the heads' attention patterns, which were fitted to the old
+    // weights.
     model::initialise_projector(folder, about, /*seed=*/0);
     about.head_map.reset();
     about.trained = false;
@@ -115,10 +116,10 @@ class PretrainedAutoencoder final : public PretrainedBase {
   double noise_;
 };
 
-/// Trains the decoder to reconstruct HQ clips from the frozen encoder's latents plus noise. Without
-/// the noise, the decoder would sharpen a small DiT's errors at token borders into a visible grid.
-/// The noise level is fixed. If it varied, the decoder would learn to estimate it, and would take
-/// the DiT's smooth output for a noise-free latent.
+/// Trains the decoder to reconstruct HQ clips from the frozen encoder's latents plus noise. The
+/// noise keeps the decoder from sharpening a DiT's errors at token borders into a visible grid. Its
+/// level is fixed, or the decoder would learn to estimate it and treat the DiT's smooth output as
+/// free of errors.
 class PretrainedDecoder final : public PretrainedBase {
  public:
   PretrainedDecoder(const model::ModelFolder& folder, const model::LoadOptions& options,

@@ -10,11 +10,10 @@
 
 namespace oasis::train {
 
-/// Returns a model that trains one `part` (the autoencoder, the decoder or the DiT) of the base
-/// model in `folder`, on HQ clips alone. Its noise comes from LibTorch's default generator. Saving
-/// it writes a copy of the folder with the part's new weights (their EMA, if one is kept). That
-/// copy is marked as untrained, since it cannot upscale yet. Throws `oasis::Error` (usage) if the
-/// base model's decoder is of a kind that `part` cannot pretrain.
+/// Returns a model for pretraining one `part` (autoencoder, decoder or DiT) of the model in
+/// `folder` on HQ clips. Its noise comes from LibTorch's default generator. Saving it writes a copy
+/// of `folder` with the part's new weights (the EMA, if any), marked as not yet trained to upscale.
+/// Throws `oasis::Error` (usage) if `part` includes a decoder that cannot be pretrained.
 std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
                                                      const model::ModelFolder& folder,
                                                      const model::LoadOptions& options,

@@ -15,21 +15,21 @@ void require_trainable_start(TrainConfig config, int world) {
   const model::ModelDescription about = describe_start(config, config);
   const bool routes = config.head_map == "start";
   config.head_map = resolve_head_map(config, about, config.output);
-  // The run may compute its head map (the attention pattern of each head) later, so the file may
-  // not exist yet. Such a map always fits the model, so check with global attention instead.
+  // Check with global attention in place of a head map (each head's attention pattern) that the run
+  // may compute only later. A computed map always fits the model.
   if (routes && !is_named_head_map(config.head_map)) config.head_map = "all_global";
   const ModelInTraining built = make_trainable_model(config, at::kMeta);
   if (config.loss.projected_target && config.needs_target_latent() &&
       about.projector == model::ProjectorMode::native_2x) {
-    // This projector cannot encode HQ frames as a target. Call it anyway, so that it throws its own
-    // error message.
+    // A native_2x projector cannot produce the target latent that the loss needs. Call it on a
+    // dummy clip to raise its error now, before training starts.
     dynamic_cast<TrainableOasis&>(*built.model).target_latent(at::empty({1, 3, 1, 16, 16}));
   }
   const model::ModelFolder start = catalogue::folder_at(config.start);
   if (config.projector_init.ridge && !about.encodes_lq && !model::projector_is_fit(start)) {
     model::load_encoder(start, about, {at::kMeta});
   }
-  // The checks below need all parameters, and those of a user's losses are not built yet.
+  // Skip the optimizer checks if the user supplies losses, whose parameters do not exist yet.
   if (config.supplied.losses) return;
   AdamW::Parameters parameters = built.model->trained();
   const std::size_t of_model = parameters.size();

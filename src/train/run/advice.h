@@ -8,7 +8,7 @@
 
 namespace oasis::train {
 
-/// The scores of a finished run's start model, `best/` and `model/`.
+/// A finished run's scores for its start model, its best model and its final model.
 struct RunScores {
   std::optional<ModelScore> start = {}, best = {}, last = {};
 };

@@ -40,7 +40,7 @@ std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig&
       return sum_of_steps(curves[name], from->first, (from + 1)->first);
     };
     too_smooth &= sum("loss/warp") < kBlurWarpRatio * sum("loss/warp_truth");
-    // Denoising lowers the sharpness too, but raises the PSNR.
+    // Require a PSNR below bicubic's too, since mere denoising also lowers the sharpness.
     too_soft &=
         sum("validation/sharpness") < kBlurSharpnessRatio * sum("validation/sharpness_bicubic") &&
         sum("validation/gain_db") < 0;

@@ -70,8 +70,8 @@ DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;
   // A LoRA run saves its EMA merged into a second full copy of the DiT.
   const std::int64_t model = weights + (config.lora && ema > 0 ? weights : std::min(weights, ema));
-  // An existing model/ counts once more, because it is deleted only after its replacement has been
-  // written.
+  // Count the model folders: model/, best/ if the run selects a best model, and any old model/,
+  // which is deleted only after the new one is written.
   const bool has_best = !config.data.validation.empty() || !config.best.set_score.empty();
   const int copies = (has_best ? 2 : 1) + (fs::exists(config.output / "model") ? 1 : 0);
   return {.checkpoint = checkpoint,

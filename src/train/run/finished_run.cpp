@@ -60,12 +60,11 @@ void keep_finished_settings(TrainConfig& config) {
   config.precision = saved.precision;
   config.seed = static_cast<std::uint64_t>(root.integer("seed", 0));
   config.teacher = root.text("teacher", "");
-  // No step will be trained, so the decay's value is irrelevant. It only matters whether the
-  // checkpoint has an EMA.
+  // Enable the EMA only if the checkpoint has one. Its decay is irrelevant, as no step will run.
   config.optimizer.ema_decay =
       saved.shards.front().contains("ema") ? std::optional(0.0) : std::nullopt;
-  // Restore a custom model's saved `custom:` settings only if the model must still be saved or
-  // scored, because they may name files that have moved since.
+  // Reapply the checkpoint's `custom:` settings only if the custom model must still be saved or
+  // scored. Reapplying them can fail, since they may name files that have moved.
   if (config.supplied.model &&
       model::custom_settings(saved.config) != model::custom_settings(config.text) &&
       (!has_result(config.output, saved.step) || lacks_validation(config, saved))) {

@@ -18,9 +18,8 @@ bool has_result(const std::filesystem::path& output, std::int64_t step);
 /// that affect the saved model, such as the precision and the adapter, to the checkpoint's values.
 void keep_finished_settings(TrainConfig& config);
 
-/// If the newest checkpoint has already reached `train.steps`, lists the settings that have changed
-/// since and so have no effect, in the format of `ignored_changes`. Otherwise returns an empty
-/// string.
+/// For a run that has already reached `train.steps`, lists the settings that differ from its last
+/// checkpoint's and so have no effect, as "KEY: BEFORE -> NOW; ...". Empty for other runs.
 std::string changes_after_the_end(const TrainConfig& config);
 
 }  // namespace oasis::train

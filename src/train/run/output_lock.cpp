@@ -33,7 +33,7 @@ OutputLock::OutputLock(const fs::path& output) : lock_(output / "run.lock") {
   }
   std::array<char, 256> host{};
   ::gethostname(host.data(), host.size() - 1);
-  // The lock file's text is only used in the error message above, so a failed write is harmless.
+  // Record who holds the lock. Only error messages use this text, so a failed write is harmless.
   lock_.write(fmt::format("process {} on {}\n", ::getpid(), host.data()));
 }
 
@@ -63,8 +63,8 @@ void refuse_to_overwrite(const fs::path& output, const std::string& remedy) {
 }
 
 void refuse_foreign_folders(const TrainConfig& config) {
-  // Up to release 0.9.0, a custom model's folder had no model.yaml. If the output has a training
-  // log, assume that the folders are the run's own.
+  // Skip the check if a run of a custom model has already written a log here. Up to release 0.9.0,
+  // such a run's model folders had no model.yaml, so they would be wrongly refused.
   if (config.supplied.model && fs::exists(config.output / "log.csv")) return;
   for (const char* name : {"model", "best"}) {
     const auto folder = config.output / name;

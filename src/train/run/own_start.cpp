@@ -47,8 +47,7 @@ void link_or_copy(const fs::path& file, const fs::path& folder) {
 /// weights. The EMA weights are needed only if the run has to choose the attention pattern of each
 /// head for a trained model.
 std::vector<std::string> needed_files(const model::ModelFolder& start, const TrainConfig& config) {
-  // "dit_lora" is needed because the trained model records which LoRAs were merged into it, and the
-  // start model's LoRA is one of them.
+  // "dit_lora" is included so that the trained model can record the start model's LoRA as merged.
   std::vector<std::string> names = {"projector",   "dit",     "decoder", "empty_prompt",
                                     "vae_encoder", "network", "adapter", "dit_lora"};
   if (config.trains_oasis() && config.head_map == "start" && start.card.trained &&
@@ -93,7 +92,7 @@ fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
 /// Verifies `copy`, the run's copy of its start model. Returns the first file whose hash differs
 /// from the one in model.yaml, or an empty path if all match.
 fs::path changed_file(const fs::path& copy, const fs::path& output) {
-  // A single weight file is identified by the hash of its content, so it needs no check here.
+  // Only a model folder has a model.yaml with hashes to verify.
   if (fs::is_regular_file(copy)) return {};
   const HashCache hashes = own_start_hashes(output);
   const bool is_ours = fs::exists(source_file(output));
@@ -106,9 +105,9 @@ fs::path changed_file(const fs::path& copy, const fs::path& output) {
   return {};
 }
 
-/// Whether `copy` holds the model that the run starts from. It is compared with `saved`, the hashes
-/// that a checkpoint recorded, or with `config.start` if `saved` is empty. In the second case the
-/// projector is ignored if the run fits it only in the copy.
+/// Whether `copy` holds the run's start model. Compares it with the hashes `saved` in a checkpoint,
+/// or with the model at `config.start` if `saved` is empty. The latter comparison ignores the
+/// projector if the run refits it in `copy` alone.
 bool is_copy_of_start(const fs::path& copy, const TrainConfig& config, const ModelIdentity& saved) {
   if (!saved.empty()) return has_identity(model::model_at(copy), saved);
   ModelIdentity ours = identity_of(model::model_at(copy));
@@ -133,8 +132,8 @@ fs::path find_own_start(const fs::path& name, const fs::path& output) {
   std::string source;
   std::ifstream file(source_file(output));
   if (std::getline(file, source) && source == source_name(name)) return copy;
-  // The recorded source path does not match, but the run may have been moved, or begun by an
-  // earlier release. Compare `name` with the `start` in its newest checkpoint instead.
+  // The copy was not made from the path `name`, but the run may have been moved or begun by an
+  // earlier release. Accept the copy if the newest checkpoint's `start` setting equals `name`.
   const fs::path newest = CheckpointFolder(output).newest_readable();
   if (newest.empty()) return {};
   const TrainingState saved = read_state(newest);
@@ -150,8 +149,8 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
   failure_of([&] {
     const fs::path copy = own_start_path(config.output);
     if (saved.empty()) saved = identity_of(model::model_at(copy));
-    // For a run or checkpoint, avoid `original_start`: it would log that those weights are being
-    // used, although they are only compared here.
+    // Find the original start model. Skip `original_start` for a run or checkpoint, because it
+    // would log that these weights are being used, while they are only compared.
     fs::path path = stated_start(config);
     if (!catalogue::is_run_or_checkpoint(path)) path = original_start(config);
     const auto steps = catalogue::saved_steps(path, /*with_best=*/false);
@@ -170,8 +169,8 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
                                     read_metadata(original, projector)["origin"] == "ridge")) {
       now[projector] = saved[projector];
     }
-    // The "architecture" entry covers only some settings of model.yaml. If the run's copy has a
-    // model.yaml, ignore that entry and compare all settings with the copy instead.
+    // If the run's copy has a model.yaml, compare all settings with that file, and ignore the
+    // "architecture" entry of `now`, which covers only some of them.
     const bool has_settings = original.card.family == "oasis" && fs::exists(copy / "model.yaml");
     if (has_settings) now["architecture"] = saved["architecture"];
     const auto settings = [](const model::ModelFolder& folder) {
@@ -212,8 +211,8 @@ void keep_start(const TrainConfig& config) {
   OutputClaim claim(folder);
   fs::create_directory(claim.part());
   const fs::path made = copy_start(config, claim.part());
-  // Earlier checks compared only the hashes listed in model.yaml. Compare again now that the files
-  // have been read.
+  // Check that the new copy has the weights that the checkpoint recorded. Earlier checks relied on
+  // the hashes listed in model.yaml, without reading the files.
   if (!saved.empty() && !fits_projector_only_in_copy(config) &&
       !has_identity(model::model_at(made), saved)) {
     throw Error(ExitCode::usage,

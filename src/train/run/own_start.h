@@ -18,10 +18,9 @@ std::filesystem::path stated_start(const TrainConfig& config);
 std::filesystem::path find_own_start(const std::filesystem::path& name,
                                      const std::filesystem::path& output);
 
-/// Whether the model that the key `start` names now has other weights or settings than when the run
-/// began. A projector that was merely fitted by regression does not count as a change. `saved` has
-/// the hashes that a checkpoint recorded; if it is empty, the run's own copy of the start model is
-/// used instead. Returns nothing if either model is missing or unreadable.
+/// Whether the weights or settings of the original start model have changed since the run began.
+/// Refitting its projector does not count. The model is compared with the hashes `saved` in a
+/// checkpoint or, if there are none, with the run's copy. Returns nothing if either is unreadable.
 std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity saved);
 
 /// Makes sure that the run has an intact copy of the start model `config.start` in

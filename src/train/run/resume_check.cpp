@@ -47,7 +47,7 @@ std::vector<ChangedKey> differences(KeyValues before, KeyValues now) {
   return changes;
 }
 
-/// "KEY: BEFORE -> NOW" for each key that differs.
+/// Returns "KEY: BEFORE -> NOW" for each key whose value differs.
 std::vector<std::string> changed_keys(const KeyValues& before, const KeyValues& now) {
   std::vector<std::string> lines;
   for (const auto& [key, earlier, value] : differences(before, now)) {
@@ -134,8 +134,8 @@ bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
   return has_identity(start, saved);
 }
 
-/// Whether the resumed run would give its attention heads other patterns than the head map `saved`,
-/// which is a file or a name such as `all_global`.
+/// Whether `config` assigns other attention patterns to the DiT's heads than the checkpoint did.
+/// `saved` is the checkpoint's assignment (head map): a file, or a name such as `all_global`.
 bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   const model::ModelDescription about = describe_start(config);
   const auto map_of = [&](const std::string& name) {
@@ -154,17 +154,18 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   const nn::HeadMap before = map_of(saved);
   if (config.rho && config.rho != before.rho) return true;
   const std::string name = resolve_head_map(config, about, config.output);
-  // The head map's file does not exist, so the run would compute it again. That is a change only if
-  // the checkpoint used a named map such as `all_global`.
+  // If the head map (each head's attention pattern) is a missing file, the run will recompute it.
+  // Count that as a change only if the checkpoint used a preset such as `all_global`.
   if (!is_there(name)) return is_named_head_map(saved);
   const nn::HeadMap now = map_of(name);
   return now.layers != before.layers || now.window != before.window;
 }
 
-/// Tells whether a change of the dataset path under `key` only means that the data has moved.
-/// Returns true if the old path no longer exists, or is the same folder as the new one. Returns
-/// null (unknown) if the old path still exists and both paths are the same relative to their
-/// `data.train`, since the new one may be a copy. Otherwise returns false.
+/// Whether the dataset path under `key` changed only because the data was moved. Returns JSON:
+///
+/// - true if the old path no longer exists, or is the same folder as the new one;
+/// - null (unknown) if the new path may be a copy, as it has the same place under `data.train`;
+/// - false otherwise.
 nlohmann::json has_data_moved(const std::string& key, const KeyValues& before,
                               const KeyValues& now) {
   if (!before.contains(key) || !now.contains(key)) return false;
@@ -202,9 +203,8 @@ void warn_of_lower_keep_last(const TrainConfig& config, std::int64_t before, std
 
 nlohmann::json changed_settings(const std::string& before, const std::string& now,
                                 const std::string& adapter_before, const std::string& adapter_now) {
-  // Changing these keys affects the final model's weights by no more than rounding.
-  // `data.validation` is not among them, because the validation clips are left out of the training
-  // data.
+  // The keys that do not affect the trained weights, apart from rounding. `data.validation` does
+  // affect them, because validation clips are excluded from training.
   const std::regex neutral(
       R"(output|evaluation\..*|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
       R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");

@@ -6,9 +6,9 @@
 
 namespace oasis::train {
 
-/// Compares the texts of two configurations, and returns the differences as the array
-/// `changed_keys` that `--plan --json` prints. If the adapter settings of both runs
-/// (`ModelRecipe::adapter`) are given, changes in the adapter's default values are included.
+/// Returns the differences between two YAML configurations, as the array `changed_keys` that
+/// `--plan --json` prints. Pass both runs' full adapter settings (`ModelRecipe::adapter`) to also
+/// detect changes in an adapter's defaults.
 nlohmann::json changed_settings(const std::string& before, const std::string& now,
                                 const std::string& adapter_before = {},
                                 const std::string& adapter_now = {});

@@ -23,12 +23,12 @@ class RunHealth {
   /// The number of recent PSNR gains whose median is compared with the best median so far.
   static constexpr std::int64_t kWindow = 10;
 
-  /// Call this if the run measures its PSNR gain only in some steps. A checkpoint then needs at
-  /// least `kWindow` healthy steps to count as good, so that the median contains no gain from
-  /// before the checkpoint.
+  /// Call this if the run measures its PSNR gain over bicubic only in some steps. It raises the
+  /// number of healthy steps after which a checkpoint counts as good to at least `kWindow`, so that
+  /// only gains measured after the checkpoint decide.
   void expect_sparse_gains() { proof_steps_ = std::max(patience_, kWindow); }
   std::int64_t proof_steps() const { return proof_steps_; }
-  /// Whether `kWindow` PSNR gains have been recorded, which their median needs.
+  /// Whether enough PSNR gains over bicubic (`kWindow`) have been recorded to take their median.
   bool has_median() const { return std::ssize(gains_) == kWindow; }
 
   /// Records a finished step. `gain` is the PSNR gain of its output over bicubic x4 in dB, if
@@ -39,14 +39,14 @@ class RunHealth {
   /// beyond recovery, and should not be saved.
   bool skipping() const { return skipped_ > 0; }
   bool diverged() const { return skipped_ >= patience_; }
-  /// Whether the median PSNR gain of the last ten measured steps is more than 10 dB below the best
-  /// median so far. Steps in this state do not count as healthy, even with finite gradients.
+  /// Whether quality has collapsed: the median PSNR gain over bicubic in the last ten measured
+  /// steps is more than 10 dB below the best such median so far.
   bool astray() const { return astray_; }
 
   /// The last step with a finite gradient.
   std::int64_t last_finite() const { return last_finite_; }
-  /// Returns the latest step that enough healthy steps have followed, or -1. Checkpoints up to this
-  /// step count as good. Steps from before a resume are not considered.
+  /// Returns the latest step that was followed by enough healthy steps for a checkpoint at or
+  /// before it to count as good. Returns -1 if there is none since the run started or resumed.
   std::int64_t proved_until() const { return proved_until_; }
   /// The best median so far of the PSNR gain over bicubic upscaling, in dB.
   double best_gain() const { return best_gain_; }

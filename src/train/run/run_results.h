@@ -20,8 +20,7 @@ constexpr const char* kCriticFile = "critic.safetensors";
 void refuse_finished_model(const std::filesystem::path& output);
 
 /// Call this before training continues from `step`. If `model/` or `best/` holds finished work from
-/// a later step, renames the folder and copies the log, so that training does not overwrite them.
-/// `results_to_set_aside` has the exact rules.
+/// a later step, renames that folder and copies the log, so that neither is overwritten.
 void keep_finished_work(const std::filesystem::path& output, std::int64_t step);
 
 /// Returns `text` as it would be after saving it in a JSON file and reading it back: bytes that are

@@ -28,8 +28,8 @@ std::vector<std::int64_t> surplus_checkpoints(const std::vector<CheckpointFacts>
 std::int64_t peak_checkpoints(std::int64_t steps, std::int64_t save_every, std::int64_t keep_last,
                               std::int64_t proof_steps) {
   const std::int64_t earlier_saves = (steps - 1) / save_every;
-  // The peak is at the last save. The interval before it is the shortest, so the largest number of
-  // checkpoints are then still waiting for the healthy steps that prove them good.
+  // Count the checkpoints at the last save, when the number peaks. `lacking` is how many more
+  // healthy steps the previous checkpoint would then need to count as good.
   const std::int64_t lacking = proof_steps - (steps - earlier_saves * save_every);
   const std::int64_t unproved = lacking > 0 ? (lacking - 1) / save_every + 1 : 0;
   const auto for_recovery = std::clamp<std::int64_t>(unproved + 1 - keep_last, 0, 2);

@@ -16,7 +16,7 @@ namespace oasis::train {
 /// order of step.
 struct CheckpointFacts {
   std::int64_t step = 0;
-  /// Whether the checkpoint has "proved good": enough healthy training steps have followed it.
+  /// Whether enough healthy training steps have followed the checkpoint for it to count as good.
   bool proved = false;
   /// Whether the run has already been sent back to this checkpoint after diverging.
   bool doubted = false;
@@ -24,11 +24,11 @@ struct CheckpointFacts {
 
 struct Retention {
   std::int64_t keep_last = 1;
-  /// As long as no checkpoint has been followed by enough healthy steps to count as good, the first
-  /// checkpoint at or after this step is kept as a fallback.
+  /// The first checkpoint at or after this step is kept as a fallback against divergence, until
+  /// some checkpoint is marked as good.
   std::int64_t fallback_from = std::numeric_limits<std::int64_t>::max();
-  /// Checkpoints before this step can no longer be marked as good, so they are not kept as
-  /// candidates.
+  /// The earliest step whose checkpoint can still be marked as good (safe to resume after a
+  /// divergence).
   std::int64_t provable_from = 0;
 };
 
@@ -44,10 +44,14 @@ std::vector<std::int64_t> surplus_checkpoints(const std::vector<CheckpointFacts>
 std::int64_t peak_checkpoints(std::int64_t steps, std::int64_t save_every, std::int64_t keep_last,
                               std::int64_t proof_steps);
 
-/// Returns the checkpoint from which a diverged run should resume: the newest one that has proved
-/// good. If none has, returns the checkpoint from which the run last resumed (`resumed_at`), and an
-/// earlier one after each further divergence, or else the oldest. The result's step is 0 if no
-/// checkpoint precedes `last_finite`, the last step with a finite gradient.
+/// Returns the checkpoint from which a diverged run should resume. In order of preference:
+///
+/// 1. the newest one marked as good;
+/// 2. the newest one up to step `resumed_at` that was not already tried after a divergence;
+/// 3. the oldest one.
+///
+/// Rules 2 and 3 consider only checkpoints before `last_finite`, the last step with a finite
+/// gradient. If none qualifies, the result's step is 0.
 CheckpointFacts restart_after_divergence(std::vector<CheckpointFacts> all, std::int64_t resumed_at,
                                          std::int64_t last_finite);
 
@@ -62,8 +66,8 @@ struct SetAside {
 };
 
 /// Decides which of `model/`, `best/` and the log must be kept under another name, because training
-/// from `step` would overwrite finished work. After a crash, `best/` may be newer than the last
-/// checkpoint. It then stays in place, and is replaced only if a repeated step scores better.
+/// from `step` would overwrite finished work. A `best/` that is newer than `step` only because the
+/// run crashed stays in place.
 SetAside results_to_set_aside(const ResultSteps& results, std::int64_t step);
 
 enum class BestAction : std::uint8_t {

@@ -10,7 +10,7 @@ namespace oasis::train {
 /// Receives the warnings about a run's data.
 using Warn = std::function<void(const std::string&)>;
 
-/// A `Warn` that only logs.
+/// Logs `text` as a warning, without saving it for the report.
 void log_warning(const std::string& text);
 
 /// Returns a `Warn` that logs each text once, and saves it in `<output>/data_warnings.txt` for the
