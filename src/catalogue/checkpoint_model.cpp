@@ -33,14 +33,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Describes how one weight file of a model folder is assembled from a training checkpoint. Trained
-/// tensors come from the checkpoint (`kind`), and frozen ones from the model that the run started
-/// from (`from_start`). If both are set, the file is the start model's DiT with the checkpoint's
-/// LoRA merged into it.
+/// Describes how to assemble one weight file of a model from a training checkpoint. Trained tensors
+/// come from the checkpoint, and frozen ones from the model that the run started from. A DiT with a
+/// LoRA needs both.
 struct FileSource {
   nn::NamedTensors layout;  ///< the tensors' names and shapes, on the meta device
   at::ScalarType dtype = at::kFloat;
-  /// "master" or "ema" if the checkpoint holds values for this file, otherwise empty.
+  /// Which of the checkpoint's weights to read: "master" (raw), "ema", or empty for none.
   std::string kind = {};
   std::string prefix = {};      ///< the prefix of the tensors' names in the checkpoint
   std::string from_start = {};  ///< the start model's file with the frozen values
@@ -114,9 +113,9 @@ class CheckpointModel final : public model::CheckpointFiles,
 
   checkpoint::SafetensorsMetadata metadata(const std::string& name) const override {
     const FileSource& file = files_.at(name);
-    // DiT and LoRA files get extra metadata about merged LoRAs and the start model. It is left out
-    // with `by_file_hashes_`: outputs that identify a checkpoint by its files' hashes predate this
-    // metadata, and adding it would change the hashes.
+    // DiT and LoRA files get extra metadata about merged LoRAs and the start model. With
+    // `by_file_hashes_` it is omitted, so that the files' hashes still match those that older
+    // releases recorded.
     if (by_file_hashes_ || !name.starts_with("dit")) return file.metadata;
     if (!name.starts_with("dit_lora")) {
       return train::result_dit_metadata(start_, trains_dit(recipe_.parts) && !recipe_.lora);
@@ -161,9 +160,8 @@ class CheckpointModel final : public model::CheckpointFiles,
 
   std::string kind_in_use() const { return weights_.has("ema") ? "ema" : "master"; }
 
-  /// The checkpoint stores all trained parameters as one flat vector, split into shards. This
-  /// records the offset of each parameter of `layout` in that vector, so calls must follow the
-  /// stored order, which is that of `TrainableModel::trained`.
+  /// Records the offset of each parameter of `layout` in the checkpoint's flat weight vector. Call
+  /// it for the model's parts in the order in which they were saved.
   void add_trained(const std::string& prefix, const nn::NamedTensors& layout) {
     for (const auto& [name, tensor] : layout) {
       shard_offsets_[prefix + name] = {trained_count_, tensor.sizes().vec()};
@@ -203,9 +201,8 @@ class CheckpointModel final : public model::CheckpointFiles,
     add_master_and_ema_files("dit", {dit.layout, dit.dtype, "", factors.prefix, "dit.safetensors"});
   }
 
-  /// Adds the weight files of the adapter, a user-defined module of the network. The names and
-  /// shapes of its parameters are read from the checkpoint, so the adapter's code need not be in
-  /// this program.
+  /// Adds the weight files of the adapter (a user-defined module). Their layout is read from the
+  /// checkpoint, so this works without the adapter's code.
   void add_adapter() {
     FileSource file{.layout = {}, .prefix = "adapter.", .buffers = weights_.buffers()};
     const train::RunComposition composition = state_.composition.value_or(train::RunComposition());

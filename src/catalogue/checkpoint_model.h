@@ -11,9 +11,8 @@ struct CheckpointOptions {
   /// as soon as the checkpoint is opened. Otherwise the master and EMA weights are each checked
   /// when they are first read.
   bool verify = false;
-  /// If true, the model is identified by the hashes of the weight files that would be exported from
-  /// the checkpoint, instead of by the checksums that the checkpoint stores. Computing those hashes
-  /// reads all weights.
+  /// If true, the model is identified by hashing the weight files that an export would write, which
+  /// reads all weights. If false, the checkpoint's stored checksums are used.
   bool by_file_hashes = false;
 };
 

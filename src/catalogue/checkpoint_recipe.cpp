@@ -49,9 +49,8 @@ class SavedRun {
     return (run_ / fs::path(".").lexically_relative(output.lexically_normal())).lexically_normal();
   }
 
-  /// `start` is the path or name of the run's start model, as written in its configuration. The run
-  /// or the model may have moved since, so this returns every existing model that `start` could
-  /// refer to, the likeliest first.
+  /// Returns the existing paths at which the run's start model may now be, the likeliest first.
+  /// `start` is its path or name in the configuration; the run or the model may have moved since.
   std::vector<fs::path> start_candidates(const fs::path& start) const {
     const fs::path own = train::own_start_path(run_);
     std::vector<fs::path> paths;
@@ -60,8 +59,8 @@ class SavedRun {
       paths.insert(paths.end(), {run_ / origin_.start_from_run, origin_.start});
     }
     const auto known = Catalogue::load();
-    // Earlier releases copied the start model into the run's folder only if it was a bundled model
-    // whose projector had to be fitted. So look for such a copy if the name is in the catalogue.
+    // If `start` names a catalogue model, also try the run's own copy of it, which older releases
+    // made without a source.txt.
     if (known.find((start / "").parent_path().filename()) != nullptr) paths.push_back(own);
     paths.insert(paths.end(), {working_directory() / start, start});
     if (const Entry* entry = known.find(start)) paths.push_back(installed(*entry));

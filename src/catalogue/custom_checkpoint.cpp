@@ -52,8 +52,7 @@ class CustomCheckpoint final : public model::CheckpointFiles {
             }};
   }
 
-  /// The weight files are never written to disk, so this hashes the checksums that the checkpoint
-  /// stores instead of a file's bytes.
+  /// Hashes the checkpoint's stored checksums, since the named file exists only in memory.
   std::string hash(const std::string& /*name*/) const override {
     return Sha256().add(weights_.checksums()).finish();
   }

@@ -24,13 +24,12 @@ struct ModelLocation {
 /// folder, a catalogue name, a weight file, a run folder or a checkpoint, and downloads nothing.
 ModelLocation locate_model(const std::string& name);
 
-/// A catalogue entry's `folder` may point to a training run, a checkpoint or a weight file instead
-/// of a model folder. Returns `entry.folder` in those cases, which `installed` does not recognise,
-/// and otherwise an empty path.
+/// Returns `entry.folder` if it points to a training run, a checkpoint or a weight file. Returns an
+/// empty path otherwise, as for an ordinary model folder.
 std::filesystem::path saved_weights(const Entry& entry);
 
-/// Returns the folder of the training run that the model `name` belongs to, or an empty path.
-/// Unlike `run_of`, it also accepts the name of a catalogue entry that points into a run.
+/// Returns the folder of the training run that the model `name` (a path or a catalogue name)
+/// belongs to, or an empty path.
 std::filesystem::path run_of_name(const std::string& name);
 
 /// Warns, once per process, if `folder` is the `model/` of a training run that has since saved a
@@ -45,9 +44,9 @@ std::string nearest_model(const std::string& name);
 /// (saved runs: a, b)". May be empty.
 std::string suggest_models(const std::string& name);
 
-/// Given the `model/` folder of a training run, returns the model that the run recommended at its
-/// end: `model/` itself, `best/`, or the model that the run started from (only if that one was
-/// already trained). Returns `final_model` if the run has recorded no such recommendation.
+/// Returns the model that a finished training run recommends: its final model, its best one, or the
+/// already trained model that it started from. `final_model` is the run's `model/` folder, and is
+/// returned if there is no recommendation.
 std::filesystem::path recommended_model(const std::filesystem::path& final_model);
 
 }  // namespace oasis::catalogue

@@ -96,7 +96,7 @@ void PartFile::throw_if_taken() const {
 }
 
 void PartFile::fail(int error) const {
-  // A missing file means a takeover by another process only if the file has existed.
+  // Check for a takeover by another process, unless our file was never created.
   if (file_ >= 0 || bytes_ > 0) throw_if_taken();
   const char* advice = error == ENOSPC || error == EDQUOT
                            ? "free some disk space, or link the folder to another disk"

@@ -20,10 +20,9 @@ struct PartTaken : std::runtime_error {
 
 /// The temporary file into which one process downloads `target`, named `target` + ".RANDOM.part".
 ///
-/// Where file locks do not work, an abandoned part file cannot be told from one that another
-/// machine is still writing. A new download therefore takes over the largest part file by renaming
-/// it, and deletes the others. If the previous owner is still running, it gets `PartTaken`. Its
-/// writes until then do no harm, because both processes write the same bytes at the same offsets.
+/// To resume a download, a process renames the largest existing part file to its own name. Without
+/// working file locks, that file's owner may still be running; the owner then gets `PartTaken`.
+/// Overlapping writes are harmless, because both write the same bytes at the same offsets.
 class PartFile {
  public:
   /// What to do with existing part files of the same target: continue the largest and delete the

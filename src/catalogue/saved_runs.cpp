@@ -53,8 +53,8 @@ model::ModelFolder open_verified(const fs::path& checkpoint) {
   }
 }
 
-/// Opens the first of `steps` that is not damaged. Returns nothing if the list is out of date
-/// because a run that is still training has deleted one of them.
+/// Opens the first undamaged checkpoint or model in `steps`. Returns nothing if the run has
+/// meanwhile deleted one, so that the caller lists them again.
 std::optional<model::ModelFolder> first_undamaged(const std::vector<SavedStep>& steps) {
   std::exception_ptr first_damage;
   for (const auto& [step, path] : steps) {

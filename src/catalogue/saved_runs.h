@@ -40,10 +40,9 @@ model::ModelFolder folder_at(const std::filesystem::path& path);
 /// Like `folder_at`, but also accepts a weight file.
 model::ModelFolder model_at(const std::filesystem::path& path);
 
-/// Makes `model_of_run` cache its result for each path, until this function is called again. A
-/// cached checkpoint stays readable even if its run deletes it. A command calls this once, so that
-/// it uses the same weights throughout, even from a run that is still training and saving new
-/// checkpoints.
+/// Clears and enables the cache of `model_of_run`, so that each run folder keeps resolving to the
+/// same weights, even while the run saves or deletes checkpoints. Call it at the start of a
+/// command.
 void pin_run_models();
 
 /// While this object exists, `model_of_run(name)` returns `model`.
@@ -58,21 +57,21 @@ class PinnedModel {
   std::filesystem::path name_;
 };
 
-/// Returns the model that `pin_run_models` or a `PinnedModel` has pinned for `name`, if any.
+/// Returns the model that is fixed for the path `name`, by the cache of `model_of_run` or by a
+/// `PinnedModel`, if any.
 std::optional<model::ModelFolder> pinned_model(const std::filesystem::path& name);
 
-/// Helps when the model that a checkpoint's run started from is missing or has changed. If that
-/// model came from an earlier run, this searches the earlier run's saved steps for the same
-/// weights. Returns advice to append to the error message, or an empty string if there is no match.
+/// Returns advice to append to the error that a checkpoint's start model is missing or has changed.
+/// The advice names an identical model among the saved steps of the run that produced the start
+/// model. It is empty if there is none.
 std::string advice_on_lost_start(const std::filesystem::path& checkpoint);
 
 /// Lists the training runs and checkpoints to suggest for an unknown model `name`: those in
 /// `runs/`, in the working directory, in the folder `name` and in its parent.
 std::vector<std::string> runs_near(const std::filesystem::path& name);
 
-/// Returns the name to show for a model in logs and reports. A fine-tuned or merged model may still
-/// carry the name of the model that it was made from; its path is then returned, to tell the two
-/// apart. Stored records always use the name.
+/// Returns the name to show for a model in logs and reports. If a fine-tuned or merged model still
+/// carries its base model's name, this returns its path instead, to tell the two apart.
 std::string reported_name(const model::ModelFolder& model);
 
 }  // namespace oasis::catalogue

@@ -8,9 +8,8 @@
 
 namespace oasis::catalogue {
 
-/// A hash of a model's settings (`model::stated_settings`). It is stored with outputs and resumable
-/// jobs, beside the identity of the weights, so that they are not reused after model.yaml has been
-/// edited.
+/// A hash of the settings in a model's model.yaml. Outputs and resumable jobs store it, so that
+/// they are not reused after those settings change.
 class SettingsHash {
  public:
   /// Creates an empty hash for when the model is unknown. `accepts` then always returns true.
@@ -23,9 +22,8 @@ class SettingsHash {
   /// Returns whether an earlier output, which recorded the settings hash `stored`, was made with
   /// the current settings and so may be reused.
   ///
-  /// Releases up to 0.10.0 recorded no hash, so an empty `stored` is accepted. For a user's own
-  /// model (neither bundled nor downloaded), this logs one warning per process. The warning ends
-  /// with `redo`, which tells the user how to recompute the output.
+  /// An empty `stored` (releases up to 0.10.0) is accepted, with one warning if the model is the
+  /// user's own. `redo` ends that warning, and says how to recompute the output.
   bool accepts(const std::string& stored, const std::string& redo) const;
 
  private:

@@ -6,7 +6,7 @@
 
 #include "core/program.h"
 
-/// The default paths of the bundled configurations, relative to the working directory.
+/// The paths that the bundled training configurations use, relative to the working directory.
 namespace oasis::catalogue {
 
 constexpr const char* kWanStart = "models/oasis-wan-1.3b";  ///< the start model of stage 1
@@ -17,8 +17,8 @@ inline std::filesystem::path usual_videos() {
   return std::filesystem::exists("data/train", error) ? "data/train" : "videos";
 }
 
-/// Returns the bundled sample that `path` names, such as `samples/train`, if `path` does not exist
-/// in the working directory. Otherwise returns `path`.
+/// Resolves a path such as `samples/train` to the sample data bundled with OASIS. Returns `path`
+/// unchanged if it exists in the working directory or names no bundled sample.
 inline std::filesystem::path sample_path(const std::filesystem::path& path) {
   const std::string name = path.lexically_normal();
   std::error_code error;
@@ -29,9 +29,8 @@ inline std::filesystem::path sample_path(const std::filesystem::path& path) {
   return bundled.empty() ? path : bundled;
 }
 
-/// Returns the `model/` folders that the full-size training recipes have written for `stage` (1 or
-/// 2). The result of the paper's recipe comes first. Those of the fast and the LSGQuant recipe
-/// follow, the newer one first.
+/// Returns the existing final models of training stage `stage` (1 or 2) under `runs/`, in order of
+/// preference: the paper's recipe first, then the fast and LSGQuant recipes, newer first.
 inline std::vector<std::filesystem::path> stage_results(int stage) {
   const std::string name = "stage" + std::to_string(stage);
   std::vector<std::filesystem::path> results = {"runs/" + name + "/model",
@@ -47,8 +46,8 @@ inline std::vector<std::filesystem::path> stage_results(int stage) {
   return results;
 }
 
-/// Returns the first model that exists of these: the full-size result of stage 2, then of stage 1;
-/// the nano results; the start model of stage 1; the mini results. Returns an empty path if none
+/// Returns the default model for `oasis-route`: the first that exists of the full-size training
+/// results (stage 2 before stage 1) and the folders listed below. Returns an empty path if none
 /// exists.
 inline std::filesystem::path newest_stage_model() {
   for (const int stage : {2, 1}) {

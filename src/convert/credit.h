@@ -6,9 +6,9 @@
 
 namespace oasis::convert {
 
-/// Returns the name, licence and provenance to record for the weights in `file`. They come from the
-/// catalogue entry with the same hash. If there is none, the model is named after the output
-/// `folder` and has no licence. Non-empty fields of `stated`, which the user gave, take precedence.
+/// Returns the name, licence and provenance of the weights in `file`, looked up by hash in the
+/// model catalogue. Unknown weights are named after the output `folder` and get no licence.
+/// Non-empty fields of `stated` (the user's options) override the result.
 model::Credit credit_of(const std::filesystem::path& file, const std::filesystem::path& folder,
                         const model::Credit& stated);
 

@@ -49,8 +49,8 @@ std::string choose_prefix(const std::vector<std::string>& prefixes, const std::s
     options.push_back("--dit-prefix " + module_name(prefix));
   }
   if (chosen.size() == 1) return chosen.front();
-  // The names that torch.compile and FSDP add, such as "_orig_mod.", have been stripped from the
-  // keys, but the user's prefix may still contain them.
+  // Try again without wrapper names such as torch.compile's "_orig_mod.", which were stripped from
+  // the keys but may be in the user's prefix.
   const std::string named = choice.prefix.value_or("");
   const std::string plain = model::without_wrappers(named.ends_with('.') ? named : named + ".");
   if (std::ranges::count(prefixes, plain) == 1) return plain;
@@ -61,8 +61,8 @@ std::string choose_prefix(const std::vector<std::string>& prefixes, const std::s
                           fmt::join(options, " or ")));
 }
 
-/// Warns of the tensors that are not part of the DiT at `prefix`, counted by module. A module's
-/// name is a tensor's key up to and including the first component that differs from `prefix`.
+/// Warns that the tensors in `left_out`, which lie outside the DiT at key `prefix`, are not
+/// imported. The warning lists their modules, with a tensor count for each.
 void warn_of_left_out(const checkpoint::StateDict& left_out, const std::string& prefix,
                       const std::filesystem::path& path) {
   if (left_out.empty()) return;

@@ -12,8 +12,8 @@ namespace oasis::convert {
 struct DitChoice {
   /// The DiT's key prefix, such as "pipe.dit". "." selects the top level of the file.
   std::optional<std::string> prefix;
-  /// If true and no `prefix` is given, selects the DiT in the dictionary that conventionally holds
-  /// a checkpoint's weights, such as "params_ema" or "state_dict".
+  /// If true and `prefix` is unset, selects the DiT under the file's conventional key for weights,
+  /// such as "params_ema" or "state_dict".
   bool takes_usual = false;
 };
 
@@ -28,10 +28,9 @@ struct FoundDit {
 /// does not select exactly one DiT.
 FoundDit find_dit(const std::filesystem::path& path, const DitChoice& choice);
 
-/// Detects a model that was trained with another VAE than `vae`. `left_out` holds the tensors of
-/// the file `path` that are not part of the DiT. Throws `oasis::Error` (unreadable_input) if they
-/// include Wan VAE layers whose values differ from those in `vae`. Both state dicts must use Wan's
-/// official tensor names.
+/// Throws `oasis::Error` (unreadable_input) if the file `path` contains Wan VAE layers that differ
+/// from those of `vae`, since its DiT was then trained with another VAE. `left_out` holds the
+/// file's non-DiT tensors. Both state dicts must use Wan's official tensor names.
 void refuse_changed_vae(const checkpoint::StateDict& left_out, const checkpoint::StateDict& vae,
                         const std::filesystem::path& path);
 

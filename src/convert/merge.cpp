@@ -25,10 +25,9 @@ using train::MergedAdapters;
 
 const std::string kRawDit = "dit.safetensors", kEmaDit = "dit_ema.safetensors";
 
-/// Merges a LoRA into the DiT of a source model, and writes the result as a new model folder. If
-/// the source already contains the LoRA, only the LoRA's strength changes. Otherwise, if the LoRA
-/// comes with the other parts that its training run changed, such as the projector, those are taken
-/// too, which reproduces the run's final model.
+/// Merges a LoRA into a source model's DiT, and writes a new model folder. If the source already
+/// contains the LoRA, only its strength changes. Otherwise any other trained parts supplied with
+/// the LoRA, such as the projector, replace the source's.
 class Merger {
  public:
   explicit Merger(const MergeOptions& options)
@@ -103,16 +102,15 @@ class Merger {
     const auto strength_in = [&](const std::string& file) {
       return std::round(adapters_of(file).strength_of(lora_for(file)) * 1000) / 1000;
     };
-    // A single LoRA file may be in only one of the raw and the EMA DiT. Weakening it then records a
-    // negative strength in the other DiT, so prefer the positive strength.
+    // The LoRA may have different strengths in the raw DiT and in the one that inference uses (the
+    // EMA, if any). Return the latter, unless only the raw strength is positive.
     const double raw = strength_in(kRawDit), used = strength_in(dit_files().back());
     return used <= 0 && raw > 0 ? raw : used;
   }
 
-  /// Chooses the raw or the EMA LoRA for the source's DiT `file`. If the file already contains one
-  /// of them, that one is chosen; otherwise the file's name decides. The name alone can mislead:
-  /// the EMA DiT of a later training stage contains the raw LoRA, and dit.safetensors of a model
-  /// from `oasis-convert pack` can contain the EMA LoRA.
+  /// Returns the version of the LoRA, raw or EMA, to merge into the source's DiT `file`. A version
+  /// that the file already contains takes precedence, since an EMA DiT can contain the raw LoRA and
+  /// vice versa. Otherwise the raw DiT gets the raw LoRA, and the EMA DiT the EMA LoRA.
   const model::DitLora& lora_for(const std::string& file) const {
     if (!lora_.ema) return lora_.raw;
     const MergedAdapters adapters(source_, file);
@@ -170,10 +168,9 @@ class Merger {
                           "oasis-convert export --lora makes of it, as --lora");
   }
 
-  /// Merges a single LoRA file into the model that it was trained on. Training started from that
-  /// model's raw weights, so the model's EMA files are dropped. A part (projector, decoder or
-  /// adapter) keeps its EMA file only if the LoRA's run trained it and the model already has the
-  /// trained weights.
+  /// Merges a single LoRA file into the model that it was trained on, and writes the result to
+  /// `folder`. The LoRA was trained on the raw weights, so the model's EMA files are dropped,
+  /// except for parts that already hold the weights trained with this LoRA.
   void merge_file_into_start(const std::filesystem::path& folder) const {
     copy_weights(source_, folder, {"dit"});
     const auto changed = train::changed_parts(lora_.raw);
@@ -218,8 +215,8 @@ class Merger {
     about_ = about;
   }
 
-  /// Whether the result must be stored in fp32: the LoRA was trained on the source's DiT, and its
-  /// run stored that DiT in fp32.
+  /// Whether to save the merged DiT in fp32, to match the LoRA's training run. True if that run
+  /// started from the source's DiT and saved its result in fp32.
   bool stores_in_fp32() const { return is_start_ && recorded(train::kLoraStoredIn) == "fp32"; }
 
   /// Opens the source's DiT `file`. If the LoRA was trained on this DiT, the weights are rounded

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::int64_t kUmt5Width = 4096;
 
-/// The first and last three values of the empty prompt's embedding in fp32, as printed in
+/// Six reference values of umT5's fp32 embedding of the empty prompt, and their channels. Source:
 /// github.com/kijai/ComfyUI-WanVideoWrapper/pull/1388.
 constexpr std::array<std::int64_t, 6> kKnownChannels = {0, 1, 2, 4093, 4094, 4095};
 constexpr std::array<double, 6> kKnownValues = {-0.0007, -0.0099, 0.0083, 0.0006, -0.0261, -0.0021};

@@ -71,8 +71,7 @@ void import_prompt(const std::filesystem::path& file, bool trained,
         file.string(), rows.size(0), about.dit.text_len);
     about.dit.text_len = rows.size(0);
   }
-  // Trailing rows of zeros need not be stored, because the DiT pads the prompt with zeros up to
-  // `text_len` itself. It computes all padding rows as a single row.
+  // Drop trailing rows of zeros, because the DiT pads the prompt with zeros itself.
   std::int64_t kept = rows.size(0);
   while (kept > 0 && !rows[kept - 1].any().item<bool>()) --kept;
   if (kept == 0) {

@@ -9,12 +9,12 @@ namespace oasis::convert {
 /// Reads a prompt embedding `[n, text_dim]` or `[1, n, text_dim]` from a .pth or safetensors file,
 /// writes it into the model `folder`, and records it in `about`. `about.dit` must already be set.
 ///
-/// Wan pads a prompt with zeros to 512 rows. If `trained` is set (the DiT is already fine-tuned for
-/// super-resolution), the model attends to exactly the file's n rows instead. A tensor named
-/// `context` is always padded, because OASIS's model folders store it without its padding.
+/// The model will pad the prompt with zeros to 512 rows, as Wan does. With `trained` (a DiT already
+/// fine-tuned for super-resolution), it does not pad, unless the tensor is named `context`: that
+/// name marks an OASIS prompt file, whose padding was stripped.
 ///
-/// Throws `oasis::Error` (unreadable_input) unless the file has exactly one tensor of such a shape,
-/// and its values are finite.
+/// Throws `oasis::Error` (unreadable_input) unless the file has exactly one such tensor, with
+/// finite values.
 void import_prompt(const std::filesystem::path& file, bool trained,
                    const std::filesystem::path& folder, model::ModelDescription& about);
 

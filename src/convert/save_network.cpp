@@ -41,8 +41,8 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
     checkpoint::write_safetensors(model::raw_weights_file(folder.path(), part), tensors, metadata);
   }
 
-  // `source` may be a checkpoint that a running training has deleted since it was loaded. The
-  // network must still be saved, so a missing VAE encoder gives only a warning.
+  // Copy the fixed weights from `source`. A missing VAE encoder is only a warning, because `source`
+  // may be a checkpoint that its run has since deleted.
   model::ModelDescription about = network.about;
   model::copy_fixed_weights(source, folder.path());
   if (about.prompt != "zeros") {

@@ -13,18 +13,18 @@ namespace oasis::convert {
 /// name.
 inline constexpr const char* kExportedLora = "pytorch_lora_weights.safetensors";
 
-/// A LoRA to be merged: its raw weights and, if they were supplied with it, its EMA weights and the
-/// rest of the model that its training run produced.
+/// A LoRA to be merged, with its EMA weights and its run's other trained parts, if they were
+/// supplied.
 struct SharedLora {
   model::DitLora raw;
   std::optional<model::DitLora> ema = {};
-  /// The model that the LoRA's training run produced, or the exported copy of it without the DiT.
-  /// Not set if the LoRA was given as a single file.
+  /// The final model of the run that trained the LoRA (without the DiT, if exported). Not set for a
+  /// single LoRA file.
   std::optional<model::ModelFolder> run = {};
 
-  /// Whether a merge should take `part` ("projector" or "decoder") from `run` instead of from the
-  /// model that the LoRA is merged into. This is true for the parts that the run changed. If the
-  /// LoRA does not record which those are, it is true for every trainable part.
+  /// Whether this LoRA comes with its own `part` ("projector" or "decoder"), which a merge should
+  /// use instead of the base model's. True if `run` is set and its training changed the part or,
+  /// where that is not recorded, could have.
   bool brings(const std::string& part) const;
 };
 
@@ -33,9 +33,9 @@ struct SharedLora {
 /// the run trained no LoRA, or if its model has an adapter (a user-defined module).
 SharedLora open_shared_lora(const std::filesystem::path& path);
 
-/// Reads the LoRA from `result`, the model that a LoRA run produced: the raw weights if `raw` is
-/// set, and otherwise the EMA if there is one. The LoRA's metadata about the model's other parts is
-/// recomputed, because the user may have edited the model since the run.
+/// Reads the LoRA from `result`, the model folder of a LoRA training run. Returns the raw weights
+/// if `raw` is set or there is no EMA, and otherwise the EMA. The hashes of the model's other parts
+/// in its metadata are refreshed, in case the user edited them.
 model::DitLora lora_of_result(const model::ModelFolder& result, bool raw);
 
 /// Returns the hash that the model's model.yaml lists for the file `name`, or an empty string. A

@@ -14,7 +14,8 @@
 namespace oasis::convert {
 namespace {
 
-/// Returns the file that `--weights` names, after a download if necessary.
+/// Returns the path of the TAEHV weights. `name` is a file, or TAEHV's catalogue name, which is
+/// downloaded if necessary.
 std::filesystem::path find_taehv(const std::string& name) {
   if (name != kTaehvEntry || std::filesystem::is_regular_file(name)) return name;
   const auto known = catalogue::Catalogue::load();

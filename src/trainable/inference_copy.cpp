@@ -1,5 +1,4 @@
-// Copies a model that is being trained into an inference network, which runs the same way as a
-// saved model does.
+// Copies a model that is being trained into a network for inference.
 #include <c10/core/InferenceMode.h>
 
 #include <functional>
@@ -12,9 +11,9 @@
 namespace oasis::train {
 namespace {
 
-/// Lets the inference copy of a model share the adapter (a user-defined module) that is being
-/// trained. It calls the adapter's hooks with inference mode turned off: a tensor that a hook
-/// created in that mode and kept, such as a cached table, would break the next backward pass.
+/// Wraps an adapter (a user-defined module) that is being trained, so that an inference network can
+/// use it too. Its hooks run outside inference mode: an inference tensor that a hook cached would
+/// break the next backward pass.
 class BorrowedAdapter final : public model::Adapter {
  public:
   explicit BorrowedAdapter(std::shared_ptr<Adapter> own) : own_(std::move(own)) {}

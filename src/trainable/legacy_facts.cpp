@@ -32,8 +32,7 @@ model::ModelOrigin origin_of(const model::ModelCard& card) {
 }
 
 std::int64_t legacy_ended_step(const std::filesystem::path& output) {
-  // report.html was written only when a run finished, or saved a checkpoint and stopped. So the
-  // file shows that the run has ended at least once.
+  // Old releases wrote report.html only when a run ended, so its date is that of the last end.
   const auto page = output / "report.html", best = output / "best/model.yaml";
   if (!exists(page)) return 0;
   const bool ended_after_best = exists(best) && last_write_time(page) >= last_write_time(best);
@@ -59,8 +58,8 @@ std::optional<ModelScore> derive_validation(TrainingState& state, const LoggedCu
     if (step <= state.step) record.add(score);
     if (step == best_step && row.contains(key)) best = score;
   }
-  // Reset the best gain over bicubic. Releases up to 0.6.0 gave flat crops full weight in gain_db,
-  // so their value is not comparable with today's.
+  // Reset the best PSNR gain over bicubic: releases up to 0.6.0 weighted flat crops differently, so
+  // their value is not comparable.
   state.best_gain = TrainingState().best_gain;
   if (best || state.best_score == TrainingState().best_score) return best;
   return ModelScore{.step = best_step.value_or(state.step),

@@ -17,9 +17,9 @@ namespace oasis::train {
 /// text.
 model::ModelOrigin origin_of(const model::ModelCard& card);
 
-/// For an old run without run.json, infers from file dates the step at which it last ended
-/// (finished, or saved and stopped). Returns 0 if it never ended, the largest int64 if it ended
-/// after writing `best/`, and otherwise 1.
+/// Estimates from file dates the step at which an old run (one without run.json) last finished or
+/// stopped cleanly. The result is only a bound for comparisons: 0 if the run never ended, the
+/// largest int64 if it ended after saving its best model, and otherwise 1.
 std::int64_t legacy_ended_step(const std::filesystem::path& output);
 
 using LoggedCurves = std::map<std::string, std::vector<std::pair<std::int64_t, double>>>;
@@ -30,18 +30,16 @@ using LoggedCurves = std::map<std::string, std::vector<std::pair<std::int64_t, d
 std::optional<ModelScore> derive_validation(TrainingState& state, const LoggedCurves& curves,
                                             std::optional<std::int64_t> best_step);
 
-/// Returns the label under which a degradation is recorded in packed datasets, test sets and head
-/// routing statistics: its name, followed by the hash of its parameters unless they are the
-/// released ones.
+/// Returns the label that identifies a degradation pipeline in stored data: "NAME" if it has the
+/// default parameters of release 0.5.0, and otherwise "NAME (values HASH)".
 std::string degradation_label(const DegradationRecord& degradation);
 
-/// Parses the `label` (see `degradation_label`) that an old checkpoint stored for its degradation.
-/// If `label` is empty, the degradation's name is read from the run's configuration, `config_text`.
+/// Parses the degradation `label` of an old checkpoint, "NAME" or "NAME (values HASH)". If `label`
+/// is empty, the name is read from the run's configuration, `config_text`.
 DegradationRecord legacy_degradation(std::string label, const std::string& config_text);
 
-/// Returns the names of the clips that the samples in one shard of a packed dataset were cut from.
-/// Old packed datasets have no list of their clips, so the names are parsed from the shard's
-/// metadata.
+/// Returns the names of the source clips of the samples in a dataset shard, parsed from its
+/// metadata. This is for old packed datasets, which have no list of clips.
 std::vector<std::string> legacy_packed_clips(const checkpoint::SafetensorsFile& shard);
 
 }  // namespace oasis::train

@@ -47,8 +47,9 @@ std::map<std::string, std::string> part_fingerprints(const model::ModelFolder& m
   return parts;
 }
 
-/// The LoRA's metadata has a fingerprint of each part of the model that its run produced. Returns
-/// the names of the parts for which `differs(part, fingerprint)` is true.
+/// Returns the names of the model parts, such as "projector", for which `differs(part,
+/// fingerprint)` is true. `fingerprint` is the part's hash or value after the LoRA was trained, as
+/// stored in `lora.metadata`.
 template <class Predicate>
 std::vector<std::string> result_parts_if(const model::DitLora& lora, const Predicate& differs) {
   std::vector<std::string> parts;
@@ -60,8 +61,9 @@ std::vector<std::string> result_parts_if(const model::DitLora& lora, const Predi
   return parts;
 }
 
-/// Returns the base and the merged LoRAs of the DiT of `start`, to be recorded in another file. A
-/// base of `kOwnBase` ("this file") would be wrong there, so it is replaced by the DiT file's hash.
+/// Returns the LoRAs merged into the DiT of the model `start`, and the base weights they were
+/// merged into. The base is given by its hash, never as "self", so that the result can be stored in
+/// another file.
 MergedAdapters as_base_of_run(const model::ModelFolder& start) {
   MergedAdapters adapters(start, "dit.safetensors");
   if (adapters.base == MergedAdapters::kOwnBase) {
@@ -92,9 +94,9 @@ checkpoint::SafetensorsMetadata record_of_start(const model::ModelFolder& start,
                                             {kLoraStoredIn, about.precision}};
   as_base_of_run(start).record_in(record, kLoraRecord);
   auto parts = part_fingerprints(start, about, /*raw=*/true);
-  // The trainer fits an untrained start model's projector by ridge regression before the run. Other
-  // users' copies of that model lack the fitted projector, so omit its fingerprint. The projector
-  // then counts as changed by the run.
+  // A projector that the trainer fitted by ridge regression is not in other users' copies of the
+  // start model. Omit its fingerprint, so that it counts as changed by the run and is shared with
+  // the LoRA.
   if (!about.trained && read_metadata(start, "projector.safetensors")["origin"] == "ridge") {
     parts.erase("projector");
   }

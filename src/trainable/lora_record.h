@@ -18,12 +18,11 @@ namespace oasis::train {
 
 /// The prefix of the metadata keys with which OASIS describes a LoRA's training run.
 inline const std::string kLoraRecord = "oasis.";
-/// Metadata keys for two precisions: that of the frozen DiT while the LoRA was trained, and that in
-/// which the run stored its final model.
+/// Metadata keys for the precision ("bf16" or "fp32") in which a LoRA was trained, and the
+/// precision in which its run saved the final model.
 inline const std::string kLoraTrainedIn = kLoraRecord + "trained_in";
 inline const std::string kLoraStoredIn = kLoraRecord + "stored_in";
-/// The metadata key for the licence of the model that the LoRA's run produced. Only an exported
-/// LoRA has this key.
+/// The metadata key under which an exported LoRA stores the licence of the fine-tuned model.
 inline const std::string kLoraLicence = kLoraRecord + "licence";
 
 /// Returns the metadata for the DiT file that a training run saves. It lists the LoRAs that were
@@ -37,9 +36,9 @@ checkpoint::SafetensorsMetadata result_dit_metadata(const model::ModelFolder& st
 checkpoint::SafetensorsMetadata record_of_start(const model::ModelFolder& start,
                                                 bool trains_in_bf16);
 
-/// Writes fingerprints of the parts of `result`, the model that a run produced, into the LoRA
-/// metadata `record`. They are computed from the raw weights if `raw` is set, and otherwise from
-/// the weights that inference uses (the EMA, if there is one).
+/// Adds a fingerprint (hash or value) of each non-DiT part of the trained model `result` to the
+/// LoRA metadata `record`. With `raw`, the raw weights are hashed; otherwise the EMA weights are,
+/// where they exist.
 void record_result(checkpoint::SafetensorsMetadata& record, const model::ModelFolder& result,
                    const model::ModelDescription& about, bool raw);
 
@@ -47,16 +46,17 @@ void record_result(checkpoint::SafetensorsMetadata& record, const model::ModelFo
 /// from other programs and from releases up to 0.12.0.
 bool knows_start(const model::DitLora& lora);
 
-/// Returns the DiT that `lora` was trained on, as a base weight file and the earlier LoRAs that
-/// were merged into that file.
+/// Describes the DiT that `lora` was trained on: its base weights, and any LoRAs already merged
+/// into them.
 MergedAdapters start_dit_of(const model::DitLora& lora);
 
 /// Returns the model parts other than the DiT, such as "projector", that the LoRA's training run
 /// changed. The list is empty if the LoRA's metadata does not say.
 std::vector<std::string> changed_parts(const model::DitLora& lora);
 
-/// Returns the parts, such as "projector", in which `model` differs from the model that the LoRA's
-/// training run produced. A part counts as equal if either its raw or its EMA weights match.
+/// Compares `model` with the final model of the run that trained `lora`, and returns the non-DiT
+/// parts that differ, such as "projector". A part counts as equal if its raw or its EMA weights
+/// match.
 std::vector<std::string> missing_parts(const model::DitLora& lora, const model::ModelFolder& model);
 
 }  // namespace oasis::train

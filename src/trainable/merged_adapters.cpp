@@ -42,8 +42,8 @@ at::Tensor random_signs(std::int64_t rows, std::mt19937& random) {
   return signs;
 }
 
-/// Returns the random projection of a LoRA's update B A: for each pair of random vectors u and v,
-/// the sum of u^T (B A) v over all layers.
+/// Returns a fingerprint of a LoRA's weight update B A. Each of its 32 entries is u^T (B A) v,
+/// summed over all layers, for fixed random sign vectors u and v.
 Projection project_update(const model::DitLora& lora) {
   constexpr std::string_view kFactorA = "lora_A.weight";
   at::Tensor sums = at::zeros({kProjections}, at::kDouble);
@@ -86,9 +86,9 @@ bool is_same_update(const Projection& a, const Projection& b) {
 /// none.
 double factor_of(const Projection& known, const Projection& update) {
   const double factor = dot_of(known, update) / dot_of(update, update), norm = norm_of(known);
-  // The tolerance also depends on the norm of `update`. When releases up to 0.13.0 weakened a
-  // merged LoRA, the stored projection kept the rounding error of the full update, although it
-  // could be 20 times smaller than that update.
+  // Allow a larger relative error if `known` is much smaller than `update`. When releases up to
+  // 0.13.0 lowered a merged LoRA's strength, they stored `known` with the rounding error of the
+  // full-strength update.
   const double allowed = std::clamp(0.005 * norm_of(update), kRoundingError * norm, 0.1 * norm);
   return distance_of(known, factor, update) <= allowed ? factor : 0;
 }
@@ -154,8 +154,9 @@ void MergedAdapters::add(const model::DitLora& lora, double strength) {
     if (norm_of(update) > 0) updates_.push_back(update);
     return;
   }
-  // Scale the stored projection instead of subtracting from it. It then stays a multiple of the
-  // LoRA's projection, even if this LoRA file was rounded differently from the one merged before.
+  // The new merge weakens a LoRA that is already listed. Scale its stored fingerprint instead of
+  // subtracting `update`, which would leave a residue if the two LoRA files were rounded
+  // differently.
   const double left = 1 + strength / factor_of(*opposite, update);
   for (double& value : *opposite) value *= left;
   if (std::abs(left) <= kRoundingError) updates_.erase(opposite);

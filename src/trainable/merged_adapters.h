@@ -10,14 +10,13 @@
 
 namespace oasis::train {
 
-/// Tracks which LoRAs are merged into a DiT's weights, and which base weights they were merged
-/// into. Unlike a hash of the weights, this description does not depend on how the merges were
-/// rounded. Each LoRA is identified by a random projection of its weight update B A, so it is still
-/// recognised after its file was renamed, rescaled or rounded.
+/// Records which LoRAs are merged into a DiT, and into which base weights. Each LoRA is identified
+/// by a fingerprint (a random projection of its weight update B A), which survives renaming,
+/// rescaling and rounding.
 class MergedAdapters {
  public:
-  /// The value of `base` if the weight file is its own base: no LoRA was ever merged into it, or it
-  /// was trained or averaged after the last merge.
+  /// The value of `base` for weights that are not just another file plus LoRAs: no LoRA was merged
+  /// into them, or they were trained or averaged afterwards.
   static constexpr const char* kOwnBase = "self";
 
   /// Reads the list of merged LoRAs from safetensors metadata that `record_in` wrote with the same
@@ -34,13 +33,13 @@ class MergedAdapters {
   /// Returns the strength at which `lora` is merged into the weights, or 0 if it is not merged.
   double strength_of(const model::DitLora& lora) const;
 
-  /// Returns whether the weights contain `lora` rather than `other`. It is used to tell a LoRA from
-  /// its EMA, whose updates can be nearly proportional. The result is true if `lora` is merged at
-  /// strength 1, or if a merged update is a multiple of the update of `lora` but not of `other`.
+  /// Tells which of two similar LoRAs, such as a LoRA and its EMA, is merged into the weights.
+  /// Returns true if `lora` is merged at strength 1, or at another strength with an update that
+  /// `other` does not also match.
   bool contains_rather(const model::DitLora& lora, const model::DitLora& other) const;
 
-  /// Whether both describe the same weights: the same LoRAs at the same strengths, merged into the
-  /// same base. An unknown base matches any base.
+  /// Whether this and `other` list the same LoRAs at the same strengths, merged into the same base
+  /// weights. An unknown base matches any base.
   bool matches(const MergedAdapters& other) const;
 
   /// Records that `lora` has been merged at `strength`. If it is already listed with the opposite
@@ -50,9 +49,9 @@ class MergedAdapters {
   /// Adds those LoRAs of `other` that are not listed yet.
   void include(const MergedAdapters& other);
 
-  /// Stores the list of LoRAs and the base in safetensors `metadata`, under the keys `merged_loras`
-  /// and `merged_into` after `prefix`. Both keys are left out if no LoRA is merged and the file is
-  /// its own base.
+  /// Writes the merged LoRAs and their base weights' hash to the `metadata` keys `prefix` +
+  /// "merged_loras" and `prefix` + "merged_into". Writes nothing if no LoRA is merged and `base` is
+  /// `kOwnBase`.
   void record_in(checkpoint::SafetensorsMetadata& metadata, const std::string& prefix = "") const;
 
   using Projection = std::array<double, 32>;
@@ -66,7 +65,7 @@ class MergedAdapters {
   std::vector<Projection> updates_;
 };
 
-/// Whether two LoRAs have the same update, apart from rounding.
+/// Whether two LoRAs have the same weight update B A, apart from rounding.
 bool is_same_lora(const model::DitLora& a, const model::DitLora& b);
 
 }  // namespace oasis::train

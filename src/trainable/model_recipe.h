@@ -42,8 +42,7 @@ enum class Pretraining {
 struct LoraOptions {
   std::int64_t rank = 32;
   double alpha = 32;  ///< the update is alpha / rank * B A
-  /// The linear layers of each DiT block that get a LoRA, such as "self_attn.q". Empty means all
-  /// ten.
+  /// The linear layers of each DiT block that get a LoRA, such as "self_attn.q". Empty means all.
   std::vector<std::string> targets;
 };
 
@@ -60,8 +59,8 @@ struct NetworkConfig {
   std::int64_t layers = 8;     ///< the number of convolutions between the first and the last
 };
 
-/// The keys of a training configuration that define its model, and so the layout of its
-/// checkpoints.
+/// The settings of a training configuration that define the model, and so which tensors its
+/// checkpoints hold.
 struct ModelRecipe {
   /// The model folder or weight file to start from; empty to train `network` from scratch.
   std::filesystem::path start;
@@ -72,10 +71,9 @@ struct ModelRecipe {
   /// `start` (the start model's map), `all_global`, `all_intra`, `all_window`, or the path of a
   /// file.
   std::string head_map;
-  /// The fraction of attention heads that keep global attention, 0 to 1. It applies only with
-  /// `head_map: start`. If the start model's head map has another fraction, the heads are assigned
-  /// their patterns (routed) again. Without `rho`, an existing map is kept, and a new one is routed
-  /// with 0.4.
+  /// The fraction of attention heads that keep global attention, 0 to 1; used only with `head_map:
+  /// start`. If it differs from the start model's fraction, each head's attention pattern is chosen
+  /// again. If unset, an existing head map is kept, and a new one uses 0.4.
   std::optional<double> rho;
   std::uint64_t seed = 0;
   int stage = 1;  ///< the training stage, 1 or 2; each stage draws different random numbers
@@ -89,8 +87,8 @@ struct ModelRecipe {
   /// If true, the LQ frames are upscaled x4 and encoded by Wan's VAE encoder instead of by the
   /// projector (the paper's Table 3b). The start model's model.yaml can also enable this.
   bool encodes_lq = false;
-  /// Set by `projector_init: replace_encoder`. The run then maps LQ frames to latents with the
-  /// projector, even if its start model uses the VAE encoder for that.
+  /// If true, the projector maps LQ frames to latents, even if the start model uses the VAE encoder
+  /// for that. Set by `projector_init: replace_encoder`.
   bool replaces_encoder = false;
   /// Overrides for the start model's diffusion timestep (0 to 1000) and noise level sigma (0 to 1).
   /// If only `timestep` is set, sigma is timestep / 1000.
@@ -114,24 +112,25 @@ void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& 
 const config::Words<TrainedParts>& part_names();
 const config::Words<Pretraining>& pretraining_names();
 LoraOptions read_lora(const config::ConfigNode& node);
-/// Reads the `network` section of a configuration. On entry, `scale` is the start model's upscaling
-/// factor, or the default if there is no start model. The section's `scale` key overwrites it, and
-/// must equal it if `has_start` is set.
+/// Reads a configuration's `network` section (the per-frame CNN), and stores its `scale` key, if
+/// present, in `scale`. With `has_start`, `scale` must come in as the start model's upscaling
+/// factor, and a different key is an error.
 NetworkConfig read_network(const config::ConfigNode& node, bool has_start, std::int64_t& scale);
 
-/// Reads the recipe from a configuration that a run has saved. Paths stay as written, and no file
-/// is read.
+/// Reads the model settings from a training run's saved configuration, without resolving paths or
+/// opening files.
 ModelRecipe read_saved_recipe(const config::ConfigNode& root);
 
 /// Whether a value of the `head_map` setting is a keyword, such as `all_global`, rather than a
 /// file's path.
 bool is_named_head_map(const std::string& name);
 
-/// Returns the head map (each attention head's pattern) that a run in the folder `output` will use,
-/// as a keyword or a path. Only the keyword "start" needs resolving. It is kept if the start model
-/// has a map that suits `recipe.rho`. Without a map and without `rho`, it becomes "all_global" if
-/// the start model is trained or only the decoder is to be trained. Otherwise the run has to
-/// compute a map, and the result is `output`/head_map.yaml.
+/// Returns the head map (each attention head's pattern) for a run, as a keyword or a path. This is
+/// `recipe.head_map`, except that "start" (use the start model's map) is replaced:
+/// - by "all_global", if there is no map and no `rho`, and the start model is trained or only the
+///   decoder will be;
+/// - otherwise by `output`/head_map.yaml, which the run must compute, if the map is missing or has
+///   another `rho`.
 std::string resolve_head_map(const ModelRecipe& recipe, const model::ModelDescription& start,
                              const std::filesystem::path& output);
 

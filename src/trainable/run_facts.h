@@ -16,8 +16,8 @@ namespace oasis::train {
 struct ValidationSet {
   double bicubic_psnr = NAN;
   double bicubic_sharpness = NAN;
-  /// For a test set from the configuration's `evaluation` section, a hash of its clips, frames and
-  /// scoring protocol. Empty for the ordinary validation clips.
+  /// A hash of the set's clips, frames and scoring protocol. Set only for test sets from the
+  /// configuration's `evaluation` section.
   std::string identity = {};
 
   /// Whether both are the same validation set. The bicubic scores may differ by 1e-4, to allow for
@@ -28,22 +28,20 @@ struct ValidationSet {
 /// The validation scores of the model at one training step.
 struct ModelScore {
   std::int64_t step = 0;
-  /// The metric by which the run chose its best model (`best/`) at this step; see
-  /// `selection_metric`.
+  /// The name of the metric that selects the run's best model, such as "psnr".
   std::string metric = {};
   /// The scores by metric name. Metrics for which lower is better, such as LPIPS, are negated, so
   /// that higher is always better.
   std::map<std::string, double> merits = {};
   double gain_db = NAN;  ///< the gain in PSNR-Y over bicubic upscaling, in dB
-  /// The total weight of the clips in the averages. Flat frames weigh less; see `detail_weights`.
+  /// The sum of the clips' weights in the averaged scores. Frames with little detail weigh less.
   double weight = NAN;
   ValidationSet set = {};
-  /// The scores as they are logged, never negated. Set only for a test set from the configuration's
-  /// `evaluation` section. The keys here and in `merits` then have the form "SET/METRIC".
+  /// The scores with their usual sign, keyed by "SET/METRIC". Set only for test sets from the
+  /// configuration's `evaluation` section; `merits` then has keys of that form too.
   std::map<std::string, double> values = {};
 
-  /// Returns the score of the metric `name` with its usual sign, as it is logged. (`merits` holds
-  /// distances such as LPIPS negated.)
+  /// Returns the score of the metric `name` with its usual sign, so LPIPS is positive.
   double value(const std::string& name) const;
 
   /// Returns the score of the metric `name`, signed so that higher is better. Returns -infinity if
@@ -65,15 +63,14 @@ std::string selection_metric(const std::string& best_metric, const std::string& 
 struct ScoreHistory {
   std::optional<ModelScore> start = {};
   std::optional<ModelScore> latest = {};
-  /// The step of the first validation since the set of clips last changed, or 0 if it never has.
-  /// Earlier scores are not comparable with the latest ones.
+  /// The step since which validation has used the current clips, or 0 if they never changed. Scores
+  /// from earlier steps are not comparable.
   std::int64_t same_set_since = 0;
 
   void add(const ModelScore& score);
 };
 
-/// The scores that a checkpoint stores: those on the validation clips (the base class), and those
-/// on each test set. The best model's score is not here, but in the run's `best/` folder.
+/// A checkpoint's scores on the validation clips (in the base class) and on each test set.
 struct ValidationRecord : ScoreHistory {
   /// The scores on the test sets of the configuration's `evaluation` section, by set name.
   std::map<std::string, ScoreHistory> test_sets = {};

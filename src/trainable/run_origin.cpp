@@ -18,8 +18,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// The entries of a `ModelIdentity`. Small files come first, so that `has_identity` can find a
-/// difference before it hashes the large ones.
+/// The keys of the hashes that identify a model. Small files come first, so that a comparison can
+/// fail before it hashes the large ones.
 constexpr std::array kIdentityKeys = {"architecture",          "weights",
                                       "projector.safetensors", "empty_prompt.safetensors",
                                       "network.safetensors",   "decoder.safetensors",

@@ -22,16 +22,15 @@ ModelIdentity identity_of(const model::ModelFolder& model);
 /// files at the first difference.
 bool has_identity(const model::ModelFolder& model, const ModelIdentity& identity);
 
-/// A training run keeps a copy of the model that it started from in the subfolder `kOwnStart`. The
-/// file `kStartSource` in that folder names the original model on its first line. If the model is a
-/// single weight file, the second line has that file's name. Releases up to 0.3.0 created the
-/// folder only for some models, and never the file.
+/// The subfolder in which a training run keeps a copy of the model that it started from, and a text
+/// file in it. That file names the original model on line 1 and, for a single weight file, the file
+/// on line 2. Runs of releases up to 0.3.0 lack the text file, and may lack the folder.
 constexpr const char* kOwnStart = "start";
 constexpr const char* kStartSource = "source.txt";
 
-/// Returns the path of the copy that the run in `output` keeps of its start model. `start` is the
-/// original: a model folder, a checkpoint or a weight file. If `start` is empty, the path is worked
-/// out from what the run's folder holds. The copy need not exist.
+/// Returns the path at which the run in `output` keeps its copy of the model that it started from.
+/// The copy need not exist. `start` is the original's path; if omitted, the copy's name is read
+/// from the run's folder.
 std::filesystem::path own_start_path(const std::filesystem::path& output,
                                      const std::filesystem::path& start = {});
 
@@ -49,13 +48,13 @@ struct RunOrigin {
   /// The run's head map (each attention head's pattern): a keyword such as `all_global`, or
   /// `kSavedHeadMap` if the map is a file in the checkpoint.
   std::string head_map;
-  /// The text to write into the checkpoint's head_map.yaml. It stays empty when a checkpoint is
-  /// read.
+  /// The contents of the head map file, for writing a checkpoint. Reading a checkpoint leaves it
+  /// empty.
   std::string head_map_text;
 };
 
-/// Returns what the checkpoints of the run in `output` record about its start model and head map.
-/// Call it after the start model's projector has been fitted and the head map has been written.
+/// Describes the start model and head map of the run in `output`, for its checkpoints. It reads
+/// their files, so call it after fitting the projector and writing the head map.
 RunOrigin run_origin(const ModelRecipe& recipe, const std::filesystem::path& output);
 
 /// Returns a checkpoint's head map as a value for the `head_map` setting: a keyword, or the path of

@@ -75,7 +75,7 @@ void update_run_record(const std::filesystem::path& output,
 
 std::optional<RunResult> read_legacy_result(const std::filesystem::path& output) try {
   const nlohmann::json report = read_json(output / "result.json");
-  // Only the result.json of releases after 0.7.0 has this key.
+  // A "result" key marks the newer format (after release 0.7.0), which this function does not read.
   if (report.contains("result")) return std::nullopt;
   RunResult result{.step = report.at("step"),
                    .comparison = comparison_from(report.at("comparison"))};

@@ -29,7 +29,7 @@ struct StartComparison {
 /// the one that it started from.
 struct RunResult {
   std::int64_t step = 0;
-  /// The subfolder of the run that holds the recommended model: "model", "best" or `kOwnStart`.
+  /// The run's subfolder with the recommended model: "model" (final), "best" or "start".
   std::string folder = "model";
   bool below_bicubic = false;
   std::optional<StartComparison> comparison = {};
@@ -38,17 +38,17 @@ struct RunResult {
 struct RunRecord {
   /// The step at which the run last finished, or saved a checkpoint and stopped.
   std::optional<std::int64_t> ended_step;
-  /// The run's configuration text at its last checkpoint. Before the first checkpoint, it is the
-  /// configuration with which the run computed its head map, if it did.
+  /// The run's configuration text, as of its last checkpoint or, before that, as of computing its
+  /// head map.
   std::optional<std::string> config;
   std::optional<ModelIdentity> start;
   std::optional<RunResult> result;
-  /// Maps "model" and "best" to the hash of the model.yaml that the run last wrote into that
-  /// folder. If the folder is a symlink, this tells whether its target is the run's own and may be
-  /// replaced.
+  /// The hash of the model.yaml that the run last wrote into each of its folders "model" and
+  /// "best". If such a folder is a symlink, a matching hash shows that the run may overwrite its
+  /// target.
   std::map<std::string, std::string> written;
-  /// The scores that the OASIS paper reports, keyed by the name of the logged score that is
-  /// comparable with each. report.html shows them with the run's curves.
+  /// The OASIS paper's scores, keyed by this run's name for the same metric. report.html shows them
+  /// for comparison.
   std::map<std::string, double> paper;
   /// The error message if run.json, or a field of it, could not be read. It is not written to the
   /// file.
@@ -64,12 +64,11 @@ RunRecord read_run_record(const std::filesystem::path& output);
 void update_run_record(const std::filesystem::path& output,
                        const std::function<void(RunRecord&)>& change);
 
-/// Returns a run's recommended model from result.json, where scripts/reproduce of release 0.7.0
-/// stored it. Returns nothing if the run has no such file.
+/// Reads which model an old training run recommends, from the result.json that release 0.7.0 wrote.
+/// Returns nothing if there is no such file.
 std::optional<RunResult> read_legacy_result(const std::filesystem::path& output);
 
-/// Converts `result` to the JSON value of the key "result" in run.json and in the JSON reports.
-/// Returns null if `result` is empty.
+/// Converts `result` to JSON for run.json and the reports; null if it is empty.
 nlohmann::json result_json(const std::optional<RunResult>& result);
 
 /// Returns one line of JSON, in which U+FFFD replaces any bytes that are not UTF-8.

@@ -67,7 +67,8 @@ checkpoint::SafetensorsFile open_shard(const fs::path& path) {
   }
 }
 
-/// A missing checksum is accepted, because the earliest releases wrote none.
+/// Throws `Damaged` if the tensor `name` fails its checksum or, with `must_be_finite`, is not
+/// finite. Old checkpoints without checksums are accepted.
 void verify_tensor(const checkpoint::SafetensorsFile& shard, const std::string& name,
                    const fs::path& path, bool must_be_finite) {
   const at::Tensor tensor = shard.tensor(name);
@@ -88,9 +89,8 @@ checkpoint::StateDict read_shard(const fs::path& path) {
   return shard.tensors();
 }
 
-/// Returns the precision that a checkpoint was trained in, from its state.json. Builds up to commit
-/// 7251765f did not store it, so it is then read from the stored configuration, where the default
-/// was bf16.
+/// Returns a checkpoint's training precision from its state.json. Old checkpoints have it only in
+/// their stored configuration, where the default was bf16.
 std::string saved_precision(const Json& json) {
   if (json.contains("precision")) return json.at("precision");
   return config::small_letters(

@@ -16,22 +16,20 @@
 
 namespace oasis::train {
 
-/// The shard of rank 0 holds the model's buffers, under names with this prefix.
+/// The name prefix of the model's buffers in a checkpoint. They are stored in rank 0's shard.
 inline constexpr const char* kBufferPrefix = "buffer.";
 
-/// What a checkpoint records about its run that the configuration does not determine, since a
-/// program can add its own model or losses. A resumed run is compared with this record.
+/// Records what a training run consists of beyond its configuration, since a user's program can add
+/// its own model or losses. Resuming checks that these are unchanged.
 struct RunComposition {
   /// The names and shapes of the trained parameters, in the order of the optimizer state.
   std::vector<std::pair<std::string, std::vector<std::int64_t>>> parameters;
-  /// The names of the members of `Extensions` (custom model, losses and so on) that the program
-  /// set.
+  /// The names of the extensions that the user's program supplied, such as "model".
   std::set<std::string> extensions;
-  /// The names of the values that custom losses returned in the latest step of each kind. The keys
-  /// are "model_step" and "critic_step" (a step that does not update the model).
+  /// The names of the loss terms that custom losses last returned, under "model_step" for steps
+  /// that update the model, and "critic_step" for steps that do not.
   std::map<std::string, std::set<std::string>> loss_values;
-  /// The paths and hashes of the other models that a custom model loaded when it was built; see
-  /// `model::record_bases`.
+  /// The paths and hashes of the other models that a custom model loaded when it was built.
   std::string bases = {};
 };
 
@@ -49,14 +47,13 @@ struct TrainingState {
   std::vector<checkpoint::StateDict> shards;
   std::string precision = "bf16";  ///< the run's compute precision
   std::string layout = "auto";     ///< the folder layout of the run's dataset
-  /// The version of the rules by which the run reads its dataset, as the number of a
-  /// `data::Reading`.
+  /// The version of the rules by which the run reads its dataset; see `data::Reading`.
   int reading = 1;
   std::string best_metric = "psnr";  ///< the metric that `best_score` measures
   RunOrigin origin = {};
-  /// Whether outputs made with this checkpoint identify it by its stored checksums. False if a
-  /// release up to 0.3.0 wrote the checkpoint: those releases identified it, in resume journals and
-  /// output metadata, by the hashes of the model files rebuilt from it.
+  /// How upscaled outputs identify this checkpoint: by its stored checksums if true, otherwise by
+  /// the hashes of the model files rebuilt from it. False for checkpoints of releases up to 0.3.0,
+  /// so that their earlier outputs still match.
   bool known_by_checksums = true;
   DegradationRecord degradation = {};
   /// The validation scores. Missing in checkpoints of releases up to 0.6.0.
@@ -94,10 +91,9 @@ TrainingState read_state(const std::filesystem::path& folder);
 /// Like `read_state`, but also memory-maps and verifies the shards.
 TrainingState read_checkpoint(const std::filesystem::path& folder);
 
-/// Reads the trained weights of a checkpoint without its AdamW moments. The weights form one flat
-/// vector, split into one shard per rank. `kind` selects the "master" (raw float32) or the "ema"
-/// weights. The shards are memory-mapped, so they stay readable if the run deletes the checkpoint.
-/// A corrupt checkpoint throws `Damaged`.
+/// Reads a checkpoint's trained weights, which form one flat vector split into one shard per rank.
+/// The methods' `kind` is "master" (raw float32 weights) or "ema". The shards are memory-mapped, so
+/// they stay readable if the run deletes the checkpoint. A corrupt checkpoint throws `Damaged`.
 class SavedWeights {
  public:
   /// Maps the `world` shards of the checkpoint `folder`, and reads only their headers.
@@ -107,7 +103,7 @@ class SavedWeights {
   /// Returns the length of the flat weight vector over all shards. It holds the model's trained
   /// parameters, then those of trainable losses such as a discriminator, then padding.
   std::int64_t count() const;
-  /// Returns the stored checksums of the weights as one text.
+  /// Returns the checksums stored in all shards, joined into one string.
   std::string checksums() const;
   /// Reads the weights, and checks that they are finite and match their checksums.
   void verify(const std::string& kind) const;

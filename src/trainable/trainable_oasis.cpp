@@ -84,8 +84,9 @@ TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts pa
   if (!about().adapter.empty()) add_adapter(settings.seed, device);
 }
 
-// The adapter is constructed from scratch even if the start model has one, whose weights are then
-// copied in. Only a new instance shows which parameters its code freezes (`requires_grad` false).
+// Builds a new adapter (a user-defined module), and copies in the start model's adapter weights, if
+// any. The loaded adapter is not reused, because only a new one shows which parameters its
+// constructor freezes.
 void TrainableOasis::add_adapter(std::uint64_t seed, c10::Device device) {
   at::manual_seed(seed);
   const auto adapter = make_adapter(model::adapter_document({}), network_.about, device);
@@ -172,8 +173,7 @@ void TrainableOasis::apply_memory_savings(const MemorySavings& savings) {
 
 at::Tensor TrainableOasis::decode(const at::Tensor& z_h, const at::Tensor& lq,
                                   const at::Tensor& condition) const {
-  // Without gradients (in validation, and for the logged `gain_db`), decode the clip in chunks to
-  // stay within the planned memory.
+  // Without gradients, as in validation, decode in chunks to limit peak memory.
   if (!at::GradMode::is_enabled() && !condition.defined()) {
     return network_.decoder->decode_streamed(z_h, lq);
   }
@@ -220,8 +220,8 @@ void TrainableOasis::round_as_stored(bool on) {
     const bool is_rounded = name.starts_with("dit.") || name.starts_with("decoder.");
     if (on && is_rounded) tensor.copy_(tensor.to(stored));
   }
-  // A frozen decoder may need rounding too, since a converted model can have an fp32 decoder beside
-  // a bf16 DiT. Its exact values are kept, and restored by the next call.
+  // Also round a frozen decoder, which may be fp32 in a model that is saved as bf16.
+  // `exact_frozen_` keeps its original values for the next call to restore.
   for (const auto& [name, tensor] : frozen_) {
     if (const auto exact = exact_frozen_.extract(name)) tensor.copy_(exact.mapped());
     if (!on || !name.starts_with("decoder.") || tensor.scalar_type() == stored) continue;
@@ -235,8 +235,8 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   fs::create_directories(folder);
   const auto precision = precision_from(about().precision, c10::Device(c10::kCPU));
   checkpoint::StateDict unchanged = as_stored(frozen_);
-  // The LoRA must be merged into the DiT weights that it was trained against, which are the
-  // bf16-rounded ones in memory and not the start model's exact values.
+  // With a LoRA, drop the DiT's unrounded weights: the LoRA must be merged into the bf16-rounded
+  // weights that it was trained against.
   if (lora_) {
     std::erase_if(unchanged, [](const auto& item) { return item.first.starts_with("dit."); });
   }
@@ -254,8 +254,8 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
     }
     return on_cpu(tensors, dtype);
   };
-  // The projector's `origin` metadata tells later runs whether it is already fitted or trained (see
-  // `projector_is_fit`). A frozen projector keeps the start model's metadata.
+  // Returns the metadata for a part's weight file. A projector's `origin` entry tells later runs
+  // that it needs no initial fit; a frozen projector keeps its old metadata.
   const auto metadata_of = [&](const std::string& name) -> checkpoint::SafetensorsMetadata {
     if (name == "dit") return dit_metadata_;
     if (name != "projector") return {{"format", "pt"}};
@@ -294,8 +294,8 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   }
   model::copy_fixed_weights(folder_, folder);
   model::ModelDescription about = network_.about;
-  // Training only the decoder leaves the DiT untrained. The model then counts as trained only if it
-  // already was, or if its decoder does not use the DiT's latent.
+  // Mark the model as trained, unless this run trained only a decoder that still depends on an
+  // untrained DiT.
   about.trained = about.trained || latent_learns_ || !about.decoder->uses_latent();
   about.provenance = provenance;
   about.origin.emplace();

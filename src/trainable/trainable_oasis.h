@@ -16,11 +16,10 @@ namespace oasis::train {
 /// An OASIS model (projector, DiT and decoder) behind the trainer's `TrainableModel` interface.
 class TrainableOasis final : public TrainableModel {
  public:
-  /// Loads the model in `folder` to train its `parts`. With `with_encoder`, it also loads the VAE
-  /// encoder, which computes the targets of the latent loss. The DiT and the decoder are cast to
-  /// `precision`; the optimizer keeps float32 master weights. `settings` overrides the model's own
-  /// settings (see `apply_network_settings`). Throws `oasis::Error` if a file is missing or does
-  /// not fit.
+  /// Loads the model in `folder` to train its `parts`, with the DiT and the decoder cast to
+  /// `precision`. `with_encoder` also loads the VAE encoder, for the latent loss's targets.
+  /// `settings` overrides the model's own settings, such as its timestep. Throws `oasis::Error` if
+  /// a file is missing or does not match the model.
   TrainableOasis(const model::ModelFolder& folder, TrainedParts parts, bool with_encoder,
                  c10::Device device, c10::ScalarType precision, const ModelRecipe& settings = {});
 
@@ -41,22 +40,20 @@ class TrainableOasis final : public TrainableModel {
     bool video;
     bool target_latent;
   };
-  /// Runs the forward pass of a training step. Returns the prediction, and the latent of the LQ
-  /// clip (the paper's z_L).
+  /// Runs the forward pass of a training step. Returns the prediction and the LQ clip's latent.
   std::pair<Prediction, at::Tensor> training_pass(const at::Tensor& lq, const at::Tensor& hq,
                                                   const at::Tensor& condition, PassResults with);
-  /// Maps the LQ clip to its latent z_L (the paper's eq. 3), which is the DiT's input.
+  /// Maps the LQ clip to the latent that is the DiT's input (the paper's eq. 3).
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }
-  /// Returns the restored latent z_H that the DiT predicts for the LQ clip.
+  /// Returns the restored latent that the DiT predicts for the LQ clip.
   at::Tensor restore(const at::Tensor& lq) { return latents(lq).second; }
-  /// Returns the LQ clip's latent z_L, and the restored latent z_H that the DiT predicts from it.
+  /// Returns the LQ clip's latent, and the restored latent that the DiT predicts from it.
   std::pair<at::Tensor, at::Tensor> latents(const at::Tensor& lq);
   /// Returns the model's adapter (a user-defined module of the network). The model must have one.
   model::Adapter& adapter() const { return *network_.adapter; }
-  /// Like `restore`, but with `other` temporarily in place of the model's adapter.
+  /// Returns the restored latent for `lq`, computed with `other` in place of the model's adapter.
   at::Tensor restore_with(const std::shared_ptr<model::Adapter>& other, const at::Tensor& lq);
-  /// Returns the DiT's flow-matching velocity for `latent`, with one timestep per sample. Custom
-  /// losses call this through `LossInputs::velocity`.
+  /// Returns the DiT's flow-matching velocity for `latent`, with one timestep per sample.
   at::Tensor velocity(const at::Tensor& latent, const at::Tensor& timesteps) const {
     return network_.dit->forward_per_sample(latent, timesteps, network_.prompt);
   }
@@ -88,10 +85,9 @@ class TrainableOasis final : public TrainableModel {
   /// Encodes an HQ clip with the VAE encoder, without gradients. Returns the normalised mean of the
   /// posterior, which is the target of the latent loss (the paper's eq. 8).
   at::Tensor encode(const at::Tensor& hq) const;
-  /// Returns the target of the latent loss, from the encoder or the projector, without gradients.
+  /// Returns the HQ clip's latent, the target of the latent loss, without gradients.
   at::Tensor target_latent(const at::Tensor& hq) const;
-  /// Makes `target_latent` encode the HQ clip with the projector (`Projector::project_full_size`)
-  /// instead of the VAE encoder.
+  /// Makes `target_latent` encode the HQ clip with the projector instead of the VAE encoder.
   void use_projected_target() { projected_target_ = true; }
   bool has_encoder() const { return network_.encoder != nullptr; }
 
@@ -103,9 +99,9 @@ class TrainableOasis final : public TrainableModel {
   /// them. The adapter and the VAE encoder are shared with this model instead of copied.
   model::Network copy_for_inference(const model::LoadOptions& options) const;
 
-  /// With `on`, rounds the DiT and decoder weights in place to the precision in which the model is
-  /// saved, so that it computes what the saved model would. With `on` false, restores the frozen
-  /// weights; the optimizer must restore the trained ones from its master weights.
+  /// If `on`, rounds the DiT and decoder weights in place to the precision in which they are saved,
+  /// so that the outputs match the saved model's. Otherwise undoes the rounding of frozen weights;
+  /// the caller must restore trained weights from the optimizer.
   void round_as_stored(bool on);
 
   void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
@@ -115,8 +111,8 @@ class TrainableOasis final : public TrainableModel {
   void add_adapter(std::uint64_t seed, c10::Device device);
   void save_adapter(const std::filesystem::path& file, const checkpoint::StateDict& trained) const;
 
-  /// For those of `parameters` that were rounded to bf16 on loading, returns their unrounded values
-  /// from the start model's files.
+  /// Returns the original values, from the start model's files, of the `parameters` that loading
+  /// rounded to bf16.
   checkpoint::StateDict as_stored(const nn::NamedTensors& parameters) const;
 
   model::ModelFolder folder_;
