@@ -15,8 +15,8 @@ using StateDict = std::map<std::string, at::Tensor>;
 /// Whether the pages of a memory-mapped file stay resident after its tensors have been read.
 enum class SourcePages {
   keep,
-  /// The pages are released after each tensor, so that loading needs memory for only one copy of
-  /// the weights. Only valid for state dicts that were read from a file and not modified since.
+  /// Releases each tensor's pages once it is read, so loading holds only one copy of the weights.
+  /// Only valid for state dicts that were read from a file and not modified since.
   release,
 };
 

@@ -2,9 +2,9 @@
 
 namespace oasis::cli {
 
-/// Runs the command line of `oasis-infer` in this process, so that it can use the attention
-/// patterns and adapters that your program has registered. The options `--like` and `--devices`
-/// start no other process, so they can use them too.
+/// Runs `oasis-infer` in this process, with the attention patterns and adapters that your program
+/// has registered. These also work with `--like` (distillation) and `--devices` (several GPUs),
+/// which start no other process.
 ///
 /// `argv[0]` is ignored. Errors are printed, not thrown, and the result is the exit code. Return
 /// that code from `main` at once, because the call installs signal handlers and makes the process

@@ -7,7 +7,7 @@
 
 namespace oasis {
 
-/// Reads a section of a configuration whose keys your own code defines.
+/// Reads your own keys from one section of a YAML configuration.
 ///
 /// Keys are relative to the section, and a dot selects a nested key: "critic.width". An absent key
 /// gives `fallback`. Each function throws `oasis::Error` (usage) with the file and line if the

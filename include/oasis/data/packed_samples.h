@@ -12,7 +12,7 @@
 
 namespace oasis::data {
 
-/// How training samples are cropped and augmented from stored samples, which may be larger.
+/// How `PackedSource` crops and augments the stored samples.
 struct PackedOptions {
   std::int64_t frames = 17;   ///< frames per sample
   std::int64_t width = 640;   ///< HQ pixels, a multiple of `scale`
@@ -21,8 +21,8 @@ struct PackedOptions {
   /// Mirror half of the samples vertically and, if the crop is square, transpose half of them.
   bool turn = false;
   std::uint64_t seed = 0;
-  /// The name of the teacher model whose upscaled frames were packed as the samples' HQ targets. It
-  /// is empty if the targets are real HQ frames.
+  /// The name of the teacher model that produced the packed HQ targets; empty if they are real HQ
+  /// frames.
   std::string teacher = {};
   std::int64_t scale = 4;  ///< ratio of HQ size to LQ size
 };
@@ -30,7 +30,7 @@ struct PackedOptions {
 /// Reads training samples from the shards that `oasis-data pack` wrote to a folder and its
 /// subfolders, in a new random order for each epoch. Each sample is cropped to the size in
 /// `PackedOptions`. The crop's first frame, position (aligned to LQ pixels) and orientation depend
-/// only on the seed and the sample's `uid`.
+/// only on the seed and the sample's number (`uid`).
 class PackedSource : public SampleSource {
  public:
   /// Throws `oasis::Error` (unreadable_input) if there is no shard, a shard is unreadable or empty,

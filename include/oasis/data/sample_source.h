@@ -26,15 +26,15 @@ struct CropOptions {
   /// Degradations are applied to a region `margin` times as wide and high as the sample. The sample
   /// is then cropped from that region, so that it shows no border effects.
   double margin = 1.5;
-  /// The number of extra frames that are degraded with the sample and then dropped, so that the
-  /// sample need not begin with the video codec's first keyframe.
+  /// Frames that are degraded with the sample and then dropped, so that samples do not always start
+  /// on the keyframe of the simulated video compression.
   std::int64_t extra_frames = 10;
   bool flip = true;   ///< mirror half of the samples horizontally
   bool turn = false;  ///< mirror half of the samples vertically; if square, transpose half
   double shrink = 0;  ///< fraction of video samples taken at half resolution, for finer texture
-  /// The frame strides to draw from, each from 1 to 10000. With stride k, a sample takes every k-th
-  /// frame of one scene. Only strides for which the clip has a long enough scene are drawn. If
-  /// there is none, or the list is empty, the stride is 1.
+  /// Frame strides, each from 1 to 10000: with stride k, a sample takes every k-th frame of one
+  /// scene. Each sample draws a stride for which its clip has a long enough scene. If no listed
+  /// stride fits, the stride is 1.
   std::vector<std::int64_t> intervals = {};
   bool reverse = false;  ///< play half of the video samples backwards, before they are degraded
 };
@@ -45,21 +45,22 @@ class SampleSource {
  public:
   virtual ~SampleSource() = default;
 
-  /// Returns sample `uid`, which may exceed `epoch_size()`. Called from several threads at once.
-  /// Samples of one micro-batch must have the same shape. The built-in sources skip an unreadable
-  /// clip with a warning, and throw `oasis::Error` if no clip is readable.
+  /// Returns sample number `uid`; numbers may exceed `epoch_size()`. Called from several threads at
+  /// once. Samples of one micro-batch must have the same shape. The built-in sources skip an
+  /// unreadable clip with a warning, and throw `oasis::Error` if no clip is readable.
   virtual TrainingSample sample(std::uint64_t uid) const = 0;
 
   /// The number of samples after which every clip has been used once.
   virtual std::size_t epoch_size() const = 0;
 
-  // Internal: for `data.repeats`; may change.
+  // Internal: for the configuration key `data.repeats`; may change.
 
   /// Whether `samples_of_block` can save work by cropping several different samples from one
   /// degraded region of a clip.
   virtual bool can_repeat() const { return false; }
-  /// Returns one sample for each of `uids`, all cropped from the degraded region (the "block") that
-  /// sample number `block` comes from. The default shares no work, and calls `sample` for each uid.
+  /// Returns one sample per entry of `uids`. An override saves work by degrading one region of a
+  /// clip (that of sample number `block`) and cropping them all from it. The default just calls
+  /// `sample`.
   virtual std::vector<TrainingSample> samples_of_block(
       std::uint64_t /*block*/, const std::vector<std::uint64_t>& uids) const {
     std::vector<TrainingSample> samples(uids.size());

@@ -15,7 +15,7 @@ struct ClipIndex;
 class OpenVideos;
 
 /// Crops samples from videos and photos and degrades them on the fly. A sample's clip, position,
-/// orientation and degradation depend only on (seed, stage, uid).
+/// orientation and degradation depend only on the seed, the training stage and the sample's number.
 class VideoSource : public SampleSource {
  public:
   struct Options {
@@ -25,14 +25,13 @@ class VideoSource : public SampleSource {
     bool still_motion = true;  ///< turn photos into clips with simulated camera motion and zoom
     std::int64_t scale = 4;    ///< ratio of HQ size to LQ size
     /// Whether indexing compares thumbnails, to verify that LQ/HQ pairs match and to find duplicate
-    /// clips. This is the configuration key `data.check_content`.
+    /// clips. Set by `data.check_content`.
     bool check_content = true;
   };
 
-  /// Indexes `videos`: a folder, a text file of paths or one video, in any layout of
-  /// docs/datasets.md. Indexing decodes the frames once, so the result is cached in the JSON file
-  /// `index_cache`. Files that are damaged, HDR or smaller than the crop are skipped with a
-  /// warning.
+  /// Indexes `videos`: a folder, a text file of paths or one video (see docs/datasets.md). Indexing
+  /// decodes the frames, so its result is cached in the JSON file `index_cache`. Files that are
+  /// damaged, HDR or smaller than the crop are skipped with a warning.
   ///
   /// Clips that come as LQ/HQ pairs are not degraded. Other clips are degraded by `pipeline`; if it
   /// is null, their LQ is an antialiased bicubic downscale, rounded to 8 bits.
@@ -48,7 +47,7 @@ class VideoSource : public SampleSource {
 
   // Internal: for the library itself; may change.
 
-  /// Throws `oasis::Error` (usage) if the index is empty.
+  /// Uses an existing `index` of clips. Throws `oasis::Error` (usage) if it is empty.
   VideoSource(ClipIndex index, const Options& options,
               std::shared_ptr<const degrade::Pipeline> pipeline);
   bool can_repeat() const override;

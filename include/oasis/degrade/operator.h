@@ -13,14 +13,13 @@
 
 namespace oasis::degrade {
 
-/// The range of a random parameter, written `{range: [low, high], step: s}` in YAML. The value for
-/// a clip's first frame is drawn uniformly from the range. In later frames, the pipeline's
-/// `temporal` settings decide: the value is constant in training stage 1, and drifts within the
-/// range in stage 2.
+/// The range of a random degradation parameter, written `{range: [low, high], step: s}` in YAML. A
+/// clip's first frame gets a uniformly drawn value. The pipeline's `temporal` settings then keep it
+/// constant (training stage 1) or let it drift within the range (stage 2).
 struct Range {
   double low = 0;
   double high = 0;
-  double step = 0;  ///< the largest change between frames; `temporal.reach` overrides it
+  double step = 0;  ///< largest change per frame; ignored if the pipeline sets `temporal.reach`
 };
 
 /// The options of a random choice with their relative probabilities, written
@@ -36,9 +35,9 @@ class OperatorSettings : public SettingsReader {
   /// Declares a random numeric parameter named `key`. Returns the range that the YAML entry gives
   /// for it, or `fallback` if the key is absent. `Draws::number` supplies the drawn values.
   virtual Range add_range(const std::string& key, const Range& fallback) = 0;
-  /// Declares a parameter `key` that is a random choice among the names in `fallback`. The YAML
-  /// entry may give other weights under `key`. The choice is drawn for the clip's first frame, and
-  /// drawn again in each later frame with probability `temporal.p_type`.
+  /// Declares a random choice `key` among the names in `fallback`, whose weights the operator's
+  /// YAML entry may override. A name is drawn for a clip's first frame, and redrawn in each later
+  /// frame with the pipeline's probability `temporal.p_type`.
   virtual void add_choice(const std::string& key, const WeightedNames& fallback) = 0;
 };
 
@@ -54,18 +53,20 @@ class Draws {
   /// Returns the name chosen in `frame` (counted from 0) for a parameter declared with
   /// `add_choice`.
   virtual std::string choice(const std::string& key, std::size_t frame) const = 0;
-  /// Use this generator for all other random numbers, as in `at::randn(shape, generator())`. With
-  /// LibTorch's default generator, a sample would depend on the timing of the data loader's
-  /// threads, and would not be reproducible.
+  /// Returns the generator for an operator's own random numbers, as in
+  /// `at::randn(shape, generator())`. LibTorch's default generator would make samples
+  /// irreproducible, because the data loader's threads share it.
   virtual at::Generator generator() const = 0;
 };
 
 /// Degrades a clip. Each frame is an RGB tensor `[3, H, W]`: float32, on the CPU, and in [-1, 1]
-/// but not clamped. After a `resize` in stage 2, the frames may differ in size.
+/// but not clamped. A clip's frames may differ in size, because `resize` varies per frame in
+/// training stage 2.
 ///
 /// The function may change its frames in place. It returns as many frames as it received, with
-/// finite values of any floating-point dtype. It may resize them, except after the last
-/// `resize_to_target`. It runs without gradients, and on several threads at once.
+/// finite values of any floating-point dtype. It may resize them, unless it follows the pipeline's
+/// last `resize_to_target`, which sets the LQ size. It runs without gradients, and on several
+/// threads at once.
 using Operator = std::function<std::vector<at::Tensor>(std::vector<at::Tensor>, const Draws&)>;
 
 /// Builds an operator from its entry in the YAML list `pipeline`. A factory may be called several

@@ -20,35 +20,35 @@ struct Plan;
 
 /// An HQ clip and its degraded version: float32 in [-1, 1], on the CPU.
 struct ClipPair {
-  /// `[3, T, H, W]`: the input, sharpened if the pipeline has unsharp masking (`usm`).
+  /// `[3, T, H, W]`: the original clip, sharpened if the pipeline sets `usm.enabled`.
   at::Tensor hq;
   at::Tensor lq;  ///< `[3, T, H/scale, W/scale]`, quantised to 8 bits; `scale` defaults to 4
 };
 
-/// Makes low-quality clips from high-quality ones: blur, resize, noise, JPEG and video compression
-/// in two rounds and a final group (docs/degradations.md). The result depends only on the options,
-/// the sample's key and the input.
+/// Degrades HQ clips to LQ clips by repeated blur, resizing, noise, JPEG and video compression
+/// (docs/degradations.md). The result depends only on the options, the `SampleKey` and the input.
 ///
-/// Any number of threads may use a pipeline at once. A clip is processed by the calling thread
-/// only: the first pipeline switches OpenCV's own threads off for the whole process
+/// Any number of threads may use a pipeline at once. Each clip runs on the calling thread only,
+/// because creating a pipeline disables OpenCV's threading for the whole process
 /// (`cv::setNumThreads(1)`). To use more cores, degrade more clips at a time.
 class Pipeline {
  public:
-  /// Returns the pipeline of training stage 1 or 2. Throws `oasis::Error` (usage) for any other
-  /// stage, or if FFmpeg lacks an encoder that the pipeline may choose.
+  /// Returns the built-in pipeline of training stage 1 or 2. Throws `oasis::Error` (usage) for any
+  /// other stage, or if FFmpeg lacks an encoder that the pipeline may choose.
   static Pipeline for_stage(int stage);
   /// Reads a pipeline from the `degradation` section of a YAML file. Throws `oasis::Error` (usage)
   /// with the file and line if the section is invalid, and also if FFmpeg lacks an encoder that the
   /// pipeline may choose.
   static Pipeline from_file(const std::filesystem::path& file);
 
-  /// Degrades hq `[3, T, H, W]`, floating point in [-1, 1], with H and W multiples of the scale.
-  /// Not differentiable. Throws `oasis::Error` for other shapes.
+  /// Degrades hq `[3, T, H, W]`, floating point in [-1, 1], with H and W multiples of the
+  /// downscaling factor. Not differentiable. Throws `oasis::Error` for other shapes.
   ClipPair apply(const at::Tensor& hq, const SampleKey& sample) const;
 
   // Internal: for the library itself; may change.
 
-  /// Throws `Error` (usage) if no operator resizes to the target size, or an encoder is missing.
+  /// Builds a pipeline. Throws `Error` (usage) if no operator resizes to the LQ size, or FFmpeg
+  /// lacks a needed encoder.
   explicit Pipeline(DegradationOptions options);
   const DegradationOptions& options() const { return *options_; }
   /// Randomly draws the operators and their parameters for a clip of `frames` frames.

@@ -23,19 +23,18 @@ enum class PadMode {
 };
 
 struct RaftOptions {
-  /// Refinement iterations. Video super-resolution repositories use 20, the Sintel evaluation 32.
+  /// Refinement iterations. Video super-resolution code uses 20; RAFT's Sintel evaluation uses 32.
   std::int64_t iterations = 20;
   PadMode pad = PadMode::sintel;  ///< pads to multiples of 8; the flow is cropped back
-  /// The size limit of the all-pairs correlation volume. If the volume would be larger, each
-  /// iteration computes only the correlations that it looks up, in time and memory that are linear
-  /// in the number of pixels.
+  /// The size limit of the all-pairs correlation volume. Above it, each iteration computes only the
+  /// correlations that it needs, in time and memory linear in the pixel count.
   std::int64_t most_corr_bytes = 1 << 30;
   /// The maximum number of flows per batch, counted over all clips and both directions. Batches are
   /// smaller if their correlation volumes would exceed `most_corr_bytes`.
   std::int64_t flows_at_once = 64;
-  /// If true, RAFT throws `oasis::Error` before its next encoder pass or iteration once OASIS's
-  /// signal handlers have received SIGINT or SIGTERM. Leave it false inside a training step, which
-  /// must finish.
+  /// If true, SIGINT or SIGTERM (caught by OASIS's signal handlers) makes RAFT throw `oasis::Error`
+  /// before its next encoder pass or iteration. Leave it false inside a training step, which must
+  /// finish.
   bool interruptible = false;
 };
 
@@ -58,8 +57,8 @@ class Raft : public FlowEstimator {
 
   RaftOptions& run_options() { return run_; }
 
-  /// Returns the flow from `image1` to `image2`, both `[N, 3, H, W]` in [-1, 1]. The images are
-  /// padded, and `full` is cropped back; `low` covers the padded size.
+  /// Returns the flow from `image1` to `image2`, both `[N, 3, H, W]` in [-1, 1]. `Flow::full` has
+  /// the images' size; `Flow::low` is 1/8 of their padded size.
   Flow flow(const at::Tensor& image1, const at::Tensor& image2) const;
 
   /// Returns the forward and backward flows between neighbouring frames. This is faster than
@@ -74,14 +73,14 @@ class Raft : public FlowEstimator {
   /// or shape does not match, it throws `oasis::Error`, whose message begins with `what`.
   void load(const checkpoint::StateDict& weights, const std::string& what);
   const RaftConfig& config() const;
-  /// The parameters, named as in princeton-vl/RAFT. The normalisation layer in a residual block's
-  /// shortcut is named `downsample.1`.
+  /// The parameters, named as in princeton-vl/RAFT. A residual shortcut's normalisation layer is
+  /// named `downsample.1`.
   const nn::NamedTensors& parameters() const;
   /// Computes the features of `frames`, `[N, 3, H, W]` in [-1, 1]. H and W must be multiples of 8
   /// and at least `config().least_side()`.
   Features encode(const at::Tensor& frames) const;
-  /// Returns the flow from the frames of `first` to those of `second`, both results of `encode`.
-  /// Nothing is padded or cropped. Only the context features of `first` are used.
+  /// Returns the flow from `first` to `second`, both results of `encode`, without padding or
+  /// cropping. RAFT's context features come from `first` only.
   Flow flow(const Features& first, const Features& second) const;
 
  private:

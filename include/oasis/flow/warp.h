@@ -6,13 +6,13 @@ namespace oasis::flow {
 
 /// The value that is sampled at positions outside the frame.
 enum class WarpPadding {
-  border,  ///< the nearest border pixel, like Resample2d in the E_warp metric's scripts
+  border,  ///< the nearest border pixel, as in the warping error metric (E_warp)
   zeros,
 };
 
 /// The interpolation between pixels.
 enum class WarpFilter {
-  bilinear,  ///< used by the losses and E_warp
+  bilinear,  ///< used by the losses and the warping error metric
   bicubic,   ///< a = -0.75, as in PyTorch; preserves more fine detail
 };
 

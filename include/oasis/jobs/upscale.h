@@ -10,8 +10,8 @@ namespace oasis {
 
 /// Options of `oasis-infer`, under the same names and with the same defaults.
 struct UpscaleOptions {
-  /// The model, as for `--model`. If empty, the default that was set with `oasis-models default` is
-  /// used, or else an OASIS model.
+  /// A model name or path, as for `--model`. Empty selects the model set with
+  /// `oasis-models default` or, if none is set, an OASIS model.
   std::string model = {};
   std::string device = {};           ///< "cpu" or "cuda:N"; empty: a GPU if there is one
   std::string precision = {};        ///< "fp32", "bf16" or "fp16"; empty: the device's fastest

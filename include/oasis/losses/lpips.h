@@ -42,7 +42,7 @@ class Lpips {
  private:
   LpipsNet net_;
   std::shared_ptr<const Trunk> trunk_;
-  nn::NamedTensors linear_;  ///< the channel weights of the distance, for each feature layer
+  nn::NamedTensors linear_;  ///< each feature layer's per-channel weights
 };
 
 }  // namespace oasis::losses

@@ -24,11 +24,11 @@ struct WarpLossOptions {
   OcclusionMask occlusion = OcclusionMask::none;
 };
 
-/// The temporal loss of the paper (eq. 10). Each predicted frame is warped to its neighbours by the
-/// flow of the ground truth and compared with them. `pred` is `[B, 3, T, H, W]`. `flow_forward` and
-/// `flow_backward` are `[B, T-1, 2, H, W]`; entry t goes from frame t to t+1, and from t+1 to t,
-/// respectively. Returns a scalar, which is zero for T = 1 (the flows may then be undefined). No
-/// gradient reaches the flows or the mask.
+/// The OASIS paper's temporal loss (eq. 10): the L1 distance between each predicted frame and its
+/// predicted neighbours, warped onto it with the ground truth's optical flow. `pred` is
+/// `[B, 3, T, H, W]`. Both flows are `[B, T-1, 2, H, W]`: `flow_forward` from frame t to t+1,
+/// `flow_backward` from t+1 to t. Returns a scalar, which is zero for T = 1 (the flows may then be
+/// undefined). No gradient reaches the flows or the occlusion mask.
 at::Tensor warp_loss(const at::Tensor& pred, const at::Tensor& flow_forward,
                      const at::Tensor& flow_backward, const WarpLossOptions& options = {});
 

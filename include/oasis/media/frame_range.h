@@ -35,10 +35,9 @@ FrameRange parse_time_range(const std::string& text);
 
 /// Reads only those frames of a `VideoReader` that lie in a `FrameRange`.
 ///
-/// A time range starts with the frame that is being displayed at the start time, and that frame's
-/// timestamp is moved to the start time. Likewise, the last frame's duration is adjusted to end at
-/// the end time. Adjustments below 1/20 s are not made, so that a constant frame rate stays
-/// constant.
+/// A time range starts with the frame displayed at its start time. The first frame's timestamp and
+/// the last frame's duration are adjusted to match the range. Adjustments below 1/20 s are skipped,
+/// to keep a constant frame rate constant.
 class RangedReader {
  public:
   /// Skips to the first frame of the range. Throws `oasis::Error` (unreadable_input) if the range
@@ -54,19 +53,19 @@ class RangedReader {
   /// The number of frames in the range, based on the reader's estimate; 0 if unknown.
   std::int64_t expected_frames() const;
 
-  /// The timestamps to which a writer must trim the audio; nullopt for the whole video. The end is
-  /// exact for a time range, and for a frame range if the frame rate is constant.
+  /// The range's start and end timestamps, for trimming the audio; nullopt if the range is the
+  /// whole video. The end is exact, unless the range is given in frames and the frame rate varies.
   std::optional<PtsRange> pts_range() const;
 
   // Internal: for the library itself; may change.
 
-  /// Selects the first frame of a time range whose start lies between two frames: the frame being
-  /// displayed at that time, or the next one. Releases up to 309a23f0 (version 0.1.0) used
-  /// `next_frame`, so jobs that they began must resume with it.
+  /// Which frame comes first if a time range starts between two frames: the one still displayed, or
+  /// the next one. `next_frame` exists to resume jobs begun by old releases (up to version 0.1.0,
+  /// commit 309a23f0).
   enum class Start { frame_on_screen, next_frame };
   RangedReader(VideoReader& reader, const FrameRange& range, Start start);
 
-  /// Whether the range starts one frame later than it would with `Start::frame_on_screen`.
+  /// Whether `Start::next_frame` skipped the frame displayed at the range's start time.
   bool starts_late() const { return starts_late_; }
 
   /// The frame that `next` returned last, as the decoder's YUV planes before conversion to RGB.
@@ -94,8 +93,8 @@ class RangedReader {
   std::deque<Decoded> ahead_;  ///< frames that are decoded but not yet returned
   Frame spare_;                ///< a buffer that is reused for the next frame
   std::shared_ptr<const YuvImage> yuv_;
-  /// Seconds that are added to each frame's time. Without them, a rounding error could make a frame
-  /// that lies exactly on the range's start or end count as earlier.
+  /// A tolerance in seconds, added to frame times so that rounding cannot move a frame on a range
+  /// boundary to before that boundary.
   double rounding_;
   bool starts_late_ = false;
   bool over_ = false;

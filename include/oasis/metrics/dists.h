@@ -15,9 +15,9 @@ class Trunk;
 
 namespace oasis::metrics {
 
-/// DISTS (Ding et al., "Image Quality Assessment: Unifying Structure and Texture Similarity",
-/// arXiv 2004.07728): compares the means and the covariances of VGG-16's features, with L2 pooling
-/// in place of max pooling. In float32, and differentiable with respect to the images.
+/// DISTS (Ding et al., arXiv 2004.07728): an image distance that compares the means and the
+/// covariances of VGG-16's features, with L2 pooling in place of max pooling. In float32, and
+/// differentiable with respect to the images.
 class Dists {
  public:
   /// Allocates the parameters uninitialised. Call `load` before `forward`.

@@ -14,13 +14,12 @@
 
 namespace oasis::model {
 
-/// Your own layers, added to an OASIS model. They are trained, saved and run as a part of its
-/// `Network`, which calls the three `after_` functions below (the hooks) at these points:
+/// Your own layers, added to an OASIS model. They are trained, saved and run with its `Network`,
+/// which calls this class's three `after_` functions (the hooks) here:
 ///
-///   lq -> projector -> [hook] -> block -> [hook] -> ... -> eq. 4 -> [hook] -> decoder
+///   lq -> projector -> [hook] -> DiT block -> [hook] -> ... -> step -> [hook] -> decoder
 ///
-/// "Eq. 4" is the paper's one diffusion step, which turns the LQ latent z_L into the restored
-/// latent z_H.
+/// The projector maps LQ frames to a latent, which one diffusion step (the paper's eq. 4) restores.
 ///
 /// Whatever the model's precision, the hooks receive float32 tensors on the network's device. A
 /// hook returns a tensor with the shape of its first argument, in any floating-point dtype. It may
@@ -44,9 +43,9 @@ class Adapter : public torch::nn::Module {
     return z_l;
   }
 
-  /// Called after each DiT block with its output `tokens`, `[B, grid.count(), dim]`, and returns
-  /// the tokens with which the DiT continues. `block` counts from 0. When the DiT is called
-  /// directly, as by `LossInputs::velocity`, this is the only hook that runs.
+  /// Receives each DiT block's output `tokens`, `[B, grid.count(), dim]`, and returns their
+  /// replacement. `block` counts from 0. Direct calls of the DiT, such as `LossInputs::velocity`,
+  /// run this hook but not the other two.
   virtual at::Tensor after_block(const at::Tensor& tokens, std::int64_t /*block*/,
                                  const TokenGrid& /*grid*/) {
     return tokens;
@@ -56,7 +55,7 @@ class Adapter : public torch::nn::Module {
   /// step, and `z_l` is the latent that the DiT received.
   virtual at::Tensor after_step(const at::Tensor& z_h, const at::Tensor& /*z_l*/) { return z_h; }
 
-  /// Returns the peak memory that all hooks need for one clip, which OASIS adds to its memory
+  /// Returns the peak memory of the adapter's activations for one clip, for OASIS's memory
   /// estimates. If `with_gradients` is true, include the tensors saved for the backward pass. One
   /// token of `grid` covers 4x4 pixels of four LQ frames.
   virtual std::int64_t activation_bytes(const TokenGrid& /*grid*/, bool /*with_gradients*/) const {

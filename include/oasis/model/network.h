@@ -21,15 +21,15 @@ struct ModelDescription;
 struct ModelFolder;
 enum class WeightsChoice : std::uint8_t;
 
-/// The network of an OASIS model folder: projector, DiT, decoder and an optional adapter, with the
-/// folder's timestep and prompt. It runs whole clips on its device, without tiles or chunks. It is
-/// differentiable with respect to its input and to parameters on which `requires_grad_()` was
-/// called. Only one thread at a time may use an object.
+/// The network of an OASIS model folder: projector (LQ frames to latent), DiT, decoder and optional
+/// adapter, with the folder's timestep and prompt. It runs whole clips on its device, without tiles
+/// or chunks. It is differentiable with respect to its input and to parameters on which
+/// `requires_grad_()` was called. Only one thread at a time may use an object.
 struct Network {
-  /// Loads the weights that inference uses (the EMA, if the folder has one), and gives each
-  /// attention head the pattern that the folder's head map assigns to it. Only the device and
-  /// precision of `options` are used. Throws `oasis::Error` that names what is missing or
-  /// mismatched, such as an unregistered attention pattern or adapter.
+  /// Loads the weights that inference uses (the EMA, if the folder has one), and each head's
+  /// attention pattern from the folder's `head_map.yaml`. Only the device and precision of
+  /// `options` are used. Throws `oasis::Error` that names what is missing or mismatched, such as an
+  /// unregistered attention pattern or adapter.
   static Network load(const std::filesystem::path& folder, const LoadOptions& options = {});
 
   Network(Network&& other) noexcept;
@@ -40,14 +40,15 @@ struct Network {
   /// Throws `oasis::Error` for other shapes.
   at::Tensor forward(const at::Tensor& lq) const;
 
-  /// Maps the clip `lq` to its float32 latent z_L, `[B, C, n+1, h/2, w/2]` (the paper's eq. 3). Not
-  /// differentiable in models that use the VAE's encoder instead of the projector (`encodes_lq`).
+  /// Maps the clip `lq` to the DiT's input, a float32 latent `[B, C, n+1, h/2, w/2]` (the paper's
+  /// eq. 3). Not differentiable if the model uses the VAE encoder for this, instead of the
+  /// projector.
   at::Tensor project(const at::Tensor& lq) const;
-  /// Restores the LQ latent in one diffusion step: z_H = z_L - sigma * dit(z_L) (the paper's
-  /// eq. 4). Training, routing and inference all call this function; LibTorch's profiler shows it
-  /// as "oasis::restore".
+  /// Restores the LQ latent in one diffusion step: returns `z_l - sigma * dit(z_l)`, with the
+  /// model's noise level sigma (the paper's eq. 4). Training, routing and inference all call this
+  /// function; LibTorch's profiler shows it as "oasis::restore".
   at::Tensor restore(const at::Tensor& z_l) const;
-  /// Decodes the latent z_H to frames. A conditional decoder also reads `lq`.
+  /// Decodes the restored latent `z_h` to frames. Only conditional decoders read the LQ clip `lq`.
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq) const;
 
   /// All parameters, as "projector.*", "dit.*", "decoder.*" and "adapter.*". Initially none
@@ -64,9 +65,8 @@ struct Network {
 
   // Internal: for the library itself; may change.
 
-  /// Loads the network but ignores the folder's head map, so all heads use global attention. Every
-  /// file must have exactly the expected tensors. Loading needs memory for only one copy of the
-  /// weights.
+  /// Loads the network with global attention in all heads, ignoring `head_map.yaml`. Every file
+  /// must have exactly the expected tensors. Loading needs memory for only one copy of the weights.
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder = true);
 
@@ -75,8 +75,8 @@ struct Network {
 
   /// Sets `adapter`, and connects it to the DiT.
   void set_adapter(const std::shared_ptr<Adapter>& added);
-  /// Applies the adapter's hook `after_projector` to `z_l`, if there is an adapter. `project`
-  /// already does this, so call it only for a latent that was computed in another way.
+  /// Applies the adapter's `after_projector`, if any, to the LQ latent `z_l`. Call it only for
+  /// latents that do not come from `project`, which already applies it.
   at::Tensor after_projector(const at::Tensor& z_l, const at::Tensor& lq) const;
 
   /// Precomputes the DiT's values that depend only on the timestep and the prompt. Afterwards
@@ -84,8 +84,7 @@ struct Network {
   void fold_conditioning();
 
   std::unique_ptr<Decoder> decoder;  ///< null if loaded with `with_decoder` false
-  /// The VAE encoder. Null unless the model uses it in place of the projector (`encodes_lq`), or a
-  /// caller has loaded one.
+  /// The VAE encoder. Null unless it replaces the model's projector or a caller has loaded it.
   std::shared_ptr<Encoder> encoder;
   ModelDescription& about;
 
@@ -94,8 +93,8 @@ struct Network {
 
   std::unique_ptr<ModelDescription> description_;  ///< owns `about`
   bool folded_ = false;
-  /// If true, `decode` processes a clip piece by piece when gradients are off, to save memory. It
-  /// is set for networks that a custom model loads for inference (see `NetworkLoads`).
+  /// If true, `decode` processes a clip piece by piece when gradients are off, to save memory.
+  /// `NetworkLoads` sets it when a custom model loads this network for inference.
   bool streams_ = false;
 };
 

@@ -29,8 +29,8 @@ struct ModelWork {
 /// The position of a scene in its video.
 struct Scene {
   std::int64_t first = 0;  ///< number of its first frame, counted from 0
-  /// The number of frames at the scene's start whose results are not needed, for example because a
-  /// resumed run has already written them.
+  /// The number of leading frames whose output is not needed, for example because a resumed run has
+  /// already written them.
   std::int64_t done = 0;
 };
 
@@ -47,9 +47,9 @@ class SceneModel {
   /// The ratio of the output's width and height to the input's.
   virtual std::int64_t scale() const { return kScale; }
 
-  /// The colour correction that the caller must apply to the model's output: "wavelet", "adain", or
-  /// empty for none. A model returns the requested `SceneSettings::color_fix` here if it does not
-  /// apply that correction itself. `upscale_frames` then applies it.
+  /// The colour correction that the caller (`upscale_frames`) must still apply to the output:
+  /// "wavelet", "adain", or empty for none. A model that does not apply `SceneSettings::color_fix`
+  /// itself returns that setting.
   virtual std::string color_fix() const { return {}; }
 
   /// Starts a new scene. No state of the previous scene is used.
@@ -66,9 +66,8 @@ class SceneModel {
   /// Ends the scene and returns its remaining frames.
   virtual std::vector<at::Tensor> end() = 0;
 
-  /// Ends the video and returns all outstanding frames. With several devices, a model starts the
-  /// next scene before the previous one is finished; later calls of `push`, `end` and `finish` then
-  /// return the late frames.
+  /// Ends the video and returns all outstanding frames. With several devices, scenes overlap, so a
+  /// scene's last frames may come after its `end`: from a later `push`, `end` or `finish`.
   virtual std::vector<at::Tensor> finish() { return {}; }
 
   virtual ModelWork work() const = 0;
@@ -76,38 +75,37 @@ class SceneModel {
   /// A callback that receives one finished frame, in the format that `push` returns.
   using Receiver = std::function<void(const at::Tensor&)>;
 
-  /// Lets the model pass finished frames to `receiver` one by one instead of returning them, so
-  /// that a chunk's frames need not be in VRAM together. If a call both delivers and returns
-  /// frames, the delivered ones come first in the video. If `receiver` runs out of memory, it may
-  /// be given the same frame again. With an empty `receiver`, all frames are returned.
+  /// Lets the model pass finished frames to `receiver` one by one, which needs less VRAM than
+  /// returning them together from `push`, `end` or `finish`. Frames that such a call still returns
+  /// come after those it passed. If `receiver` runs out of memory, it may get the same frame again.
+  /// An empty `receiver` turns this off.
   virtual void deliver_to(const Receiver& /*receiver*/) {}
 };
 
 struct SceneSettings {
-  /// The number of frames that the model processes at once: `ClipRules::frame_step * n + 1`.
+  /// Frames processed at once. Must be 1 plus a multiple of the model's `ClipRules::frame_step`.
   std::int64_t chunk = 33;
   std::int64_t overlap = 8;  ///< frames that neighbouring chunks share; at most half a chunk
   TileSettings tiles;
   bool stabilise = true;          ///< reduce the flicker of per-frame models
   std::filesystem::path parts;    ///< folder for the state of a resumable run; empty: not resumable
   std::int64_t part_frames = 64;  ///< frames in each separately saved segment of a resumable run
-  /// How many times each frame is fed to the model, as with `--repeat-frames`, for models that
-  /// support it. With 1, the model keeps the value that it was loaded with
-  /// (`LoadOptions::options`).
+  /// How many times each frame is fed to a model that supports `--repeat-frames`. The default, 1,
+  /// keeps the count that the model was loaded with (`LoadOptions::options`).
   std::int64_t repeats = 1;
   /// Colour correction against the input, for any model: "none", "wavelet" or "adain"; empty: as
   /// the model recommends.
   std::string color_fix;
-  /// Whether to skip work on unchanged content. If a frame is pushed twice as the same tensor, a
-  /// model that runs in chunks repeats its previous output. On the CPU, a per-frame model
-  /// recomputes only the areas that changed.
+  /// Whether to skip work on unchanged content. A multi-frame model repeats its previous output
+  /// frame if the same tensor is pushed twice in a row. On the CPU, a per-frame model recomputes
+  /// only the areas that changed.
   bool reuse = true;
   /// If true, a per-frame model on the CPU upscales the next frames in the background while the
   /// caller handles the previous one. `SceneModel::push` then returns a frame's result up to two
   /// calls later.
   bool ahead = false;
-  /// A text that is added to the names of the model's state files, so that two models can share the
-  /// folder `parts`.
+  /// Added to the names of the model's resume files, so that two models can keep them in one
+  /// folder.
   std::string state_tag = {};
 };
 

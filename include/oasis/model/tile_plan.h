@@ -25,7 +25,7 @@ struct Span {
 /// How a padded frame is cut into equal tiles. Tile (r, c) covers `rows[r]` x `cols[c]`.
 struct TilePlan {
   Size frame;              ///< the frame size before padding
-  Size padded;  ///< the area that the tiles cover; sides are multiples of `size_step`
+  Size padded;  ///< the frame size after padding to multiples of `plan_tiles`' `size_step`
   std::vector<Span> rows;  ///< the tiles' row ranges in the padded frame
   std::vector<Span> cols;
 
@@ -43,16 +43,15 @@ std::int64_t padded_size(std::int64_t size, std::int64_t step, std::int64_t min_
 std::vector<Span> plan_axis(std::int64_t length, std::int64_t tile, std::int64_t overlap,
                             std::int64_t step);
 
-/// Cuts a frame into tiles no larger than `tile`; a width or height of 0 means the frame's whole
-/// width or height. Neighbouring tiles overlap by `overlap` pixels, but by at most half a tile.
-/// Tile sides are rounded down to multiples of `size_step`, but never below `min_size`.
+/// Cuts a frame into tiles no larger than `tile`; a side of 0 in `tile` leaves that axis uncut.
+/// Neighbouring tiles overlap by `overlap` pixels, but by at most half a tile. Tile sides are
+/// rounded down to multiples of `size_step`, but never below `min_size`.
 TilePlan plan_tiles(Size frame, Size tile, std::int64_t overlap, std::int64_t size_step,
                     std::int64_t min_size);
 
-/// The weight for cross-fading two tiles or chunks that share `overlap` pixels or frames. Returns
-/// the weight of the later one at position `i` of the overlap; the earlier one has one minus this
-/// weight. The weight rises linearly and stays strictly between 0 and 1, so both contribute at
-/// every position.
+/// Cross-fades two tiles or chunks that share `overlap` pixels or frames. Returns the second one's
+/// weight w at position `i` of the overlap; the first one's is 1 - w. w rises linearly with `i`,
+/// and stays strictly between 0 and 1.
 double fade_in_weight(std::int64_t i, std::int64_t overlap);
 
 /// Returns the weights for blending overlapping tiles along an axis of `length` pixels. `spans`

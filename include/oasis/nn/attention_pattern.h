@@ -18,7 +18,7 @@
 namespace oasis::nn {
 
 /// The positions of tokens in a `TokenGrid`, counted from 0, as int64 tensors on the CPU. A mask
-/// function receives one `TokenCoordinates` for the queries and one for the keys. All six tensors
+/// function receives one such struct for the queries and one for the keys. Their tensors all
 /// broadcast against each other, but their shapes are otherwise unspecified, so combine them with
 /// elementwise operators only.
 struct TokenCoordinates {
@@ -28,8 +28,8 @@ struct TokenCoordinates {
 };
 
 /// Decides which keys each query of a self-attention head attends to. A subclass only has to
-/// implement `mask`: the forward and backward pass, the routing score and the FLOP count are
-/// derived from it. All methods may be called from several threads at once.
+/// implement `mask`: the forward and backward pass, the FLOP count and the head scores of
+/// `oasis-route` are derived from it. All methods may be called from several threads at once.
 class AttentionPattern {
  public:
   AttentionPattern();
@@ -43,8 +43,8 @@ class AttentionPattern {
   virtual at::Tensor mask(const TokenCoordinates& query, const TokenCoordinates& key,
                           const TokenGrid& grid) const = 0;
 
-  /// softmax(q kᵀ / sqrt(D)) v over the keys that `mask` selects. q, k, v and the result are
-  /// `[batch, tokens, heads, D]` of one floating-point type on one device, with `grid.count()`
+  /// Computes softmax(q kᵀ / sqrt(D)) v over the keys that `mask` selects. q, k, v and the result
+  /// are `[batch, tokens, heads, D]` of one floating-point type on one device, with `grid.count()`
   /// tokens in (frame, row, column) order; the inputs need not be contiguous.
   ///
   /// The default implementation processes the queries in blocks, each with only the keys that it
@@ -56,12 +56,13 @@ class AttentionPattern {
   /// pattern is trained. It may call `AttentionPattern::attend` for inputs it does not handle.
   ///
   /// For a pattern that chooses its keys from the values of q and k, such as top-k attention,
-  /// override this function and `pairs`, and let `mask` allow every key that may be chosen. Route
-  /// such a pattern with `routing::Score::output`, because the other scores look only at the mask.
+  /// override this function and `pairs`, and let `mask` allow every key that may be chosen. When
+  /// assigning it to heads, use `routing::Score::output`, because the other scores see only the
+  /// mask.
   virtual at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                             const TokenGrid& grid) const;
 
-  /// The number of (query, key) pairs that `mask` selects; a head costs 4 * D FLOPs per pair. The
+  /// The number of (query, key) pairs that `mask` selects; each costs 4 * head dimension FLOPs. The
   /// default evaluates the mask and counts them. Override it if there is a closed form, or if your
   /// `attend` computes fewer pairs than the mask allows.
   virtual double pairs(const TokenGrid& grid) const;
@@ -77,8 +78,8 @@ class AttentionPattern {
   std::unique_ptr<State> state_;
 };
 
-/// A function that returns whether each query attends to each key, under the rules of
-/// `AttentionPattern::mask`.
+/// Returns a bool tensor: whether each query attends to each key. See `AttentionPattern::mask` for
+/// the rules.
 using MaskFunction = std::function<at::Tensor(const TokenCoordinates& query,
                                               const TokenCoordinates& key, const TokenGrid& grid)>;
 
@@ -92,14 +93,14 @@ using PatternFactory =
 /// `oasis::Error` (usage) if the name is invalid or taken, or the function is empty. Thread-safe.
 void register_pattern(const std::string& name, PatternFactory factory);
 
-/// Registers a pattern that has no parameters and is defined by its mask alone. The rules for
-/// `name` and the errors are those of the overload above.
+/// Registers a pattern that has no parameters and is defined by its mask alone. Valid names and
+/// errors are as for the `PatternFactory` overload.
 void register_pattern(const std::string& name, MaskFunction mask);
 
 /// Returns the pattern for `name`, which has one of three forms. `NAME` is a registered pattern.
 /// `NAME:AxBx...` is a registered pattern with non-negative integer parameters. `NAME=EXPRESSION`,
-/// such as "temporal=dy == 0 and dx == 0", defines a pattern on the spot, without registering or
-/// reserving NAME.
+/// such as "temporal=dy == 0 and dx == 0", defines a pattern by a condition on query and key
+/// positions, without registering or reserving NAME.
 ///
 /// The pattern is created on first use and lives until the process ends. Throws `oasis::Error`
 /// (usage) for an unknown name, invalid parameters or an invalid expression. Thread-safe.

@@ -22,21 +22,20 @@ struct AttentionWindow {
 };
 
 /// The name of every head's attention pattern, indexed `[layer][head]`: "global", "window:3x7x7",
-/// or anything else that `find_pattern` accepts (oasis/nn/attention_pattern.h). A pattern that
-/// `head_map.yaml` defines under `patterns:` appears here as its whole definition,
-/// `NAME=EXPRESSION`.
+/// or anything else that `find_pattern` accepts (oasis/nn/attention_pattern.h). A pattern defined
+/// by an expression in `head_map.yaml` appears as `NAME=EXPRESSION`.
 using HeadPatterns = std::vector<std::vector<std::string>>;
 
 /// A head map assigns an attention pattern to each head of the DiT. It is stored in a model's
 /// `head_map.yaml`. Only `window` and `layers` affect what the model computes; the other fields
-/// record how routing chose the patterns, and may be empty.
+/// record how `oasis-route` chose the patterns, and may be empty.
 struct HeadMap {
   AttentionWindow window;  ///< the extent for heads named "window" without parameters
   HeadPatterns layers;
 
   std::optional<double> rho;  ///< fraction of heads kept global, 0 to 1
-  /// The FLOP limit given to routing, as a fraction (0 to 1) of the attention FLOPs with all heads
-  /// global.
+  /// The limit on attention FLOPs under which the patterns were chosen, as a fraction (0 to 1) of
+  /// full attention's.
   std::optional<double> budget;
   std::string score;        ///< the divergence measure, for example "forward_floor"
   std::int64_t videos = 0;  ///< number of videos scored
@@ -45,18 +44,18 @@ struct HeadMap {
   std::string note;         ///< one line of free text
 };
 
-/// Reads a map for a transformer with `layers` layers of `heads` heads. Throws `oasis::Error`
-/// (usage) with file and line if the file is invalid, has other dimensions, or names a pattern that
-/// is not registered.
+/// Reads a `head_map.yaml` for a transformer with `layers` layers of `heads` heads. Throws
+/// `oasis::Error` (usage) with file and line if the file is invalid, has other dimensions, or names
+/// a pattern that is not registered.
 HeadMap read_head_map(const std::filesystem::path& path, std::int64_t layers, std::int64_t heads);
 
-/// Writes a head map atomically. Throws `oasis::Error` if the file cannot be written. Throws it
-/// with the code `usage` if the window is invalid, a pattern is not registered, or one name stands
-/// for two different patterns. The file's format version is 2 if a pattern is defined by an
-/// expression, and 1 otherwise.
+/// Writes a head map atomically. Throws `oasis::Error` if writing fails, and `oasis::Error` (usage)
+/// if `map.window` is invalid, a pattern is not registered, or one name stands for two different
+/// patterns. The file's format version is 2 if a pattern is defined by an expression, and 1
+/// otherwise.
 void write_head_map(const std::filesystem::path& path, const HeadMap& map);
 
-/// The map of an unrouted transformer: every head is "global".
+/// Returns a map in which every head uses full attention ("global").
 HeadMap all_global(std::int64_t layers, std::int64_t heads);
 
 /// The number of heads whose pattern is exactly `pattern`. A head with a definition
@@ -66,8 +65,8 @@ std::int64_t count_heads(const HeadMap& map, const std::string& pattern);
 /// Returns the map's pattern definitions (`NAME=EXPRESSION`), sorted and without duplicates.
 std::vector<std::string> defined_patterns(const HeadMap& map);
 
-/// Returns the pattern for a head map's entry `name`. This is `find_pattern(name)`, except that a
-/// plain "window" gets its extent from `window`, which should be the map's `HeadMap::window`.
+/// Returns `find_pattern(name)`, except that the name "window" without parameters takes its extent
+/// from the argument `window`. Pass the head map's `HeadMap::window`.
 const AttentionPattern& resolve_pattern(std::string_view name, AttentionWindow window);
 
 }  // namespace oasis::nn

@@ -19,28 +19,28 @@ namespace oasis::routing {
 struct AssignmentProblem {
   /// The candidates: at least one, all different, without "global".
   std::vector<std::string> patterns;
-  /// `[layers, heads, patterns]`, finite, float64 on the CPU: how far a head's attention under the
-  /// pattern is from its global attention. Lower is better.
+  /// `[layers, heads, patterns]`, finite, float64 on the CPU: how much each pattern changes each
+  /// head's attention, compared with full attention. Lower is better.
   at::Tensor divergence;
-  /// For each pattern, its FLOPs as a fraction of those of global attention, from 0 to 1:
-  /// `pairs(grid) / (tokens * tokens)`. May be empty if the policy ignores cost.
+  /// For each pattern, its FLOPs as a fraction of those of global attention, from 0 to 1: attended
+  /// (query, key) pairs / tokens^2. May be empty if the policy ignores cost.
   std::vector<double> cost;
 };
 
 /// Returns, for every head, "global" or one of the problem's patterns.
 using AssignmentPolicy = std::function<nn::HeadPatterns(const AssignmentProblem& problem)>;
 
-/// The policy of the paper's Algorithm 1, which keeps the fraction `rho` of all heads global. Each
-/// head's candidate is the pattern with its lowest divergence (the first on a tie). The heads of
-/// all layers are sorted by that divergence (ties by layer, then head). The `ceil(rho * heads)`
-/// heads with the highest divergence stay global, and the others take their candidate. Costs are
-/// ignored. Throws `oasis::Error` (usage) unless `rho` is from 0 to 1.
+/// Returns the policy of the OASIS paper's Algorithm 1, which keeps full ("global") attention in
+/// the fraction `rho` of all heads. It finds each head's lowest-divergence pattern (the first on a
+/// tie), and sorts the heads of all layers by that divergence (ties by layer, then head). The
+/// `ceil(rho * heads)` heads with the highest divergence stay global; the others get their pattern.
+/// Costs are ignored. Throws `oasis::Error` (usage) unless `rho` is from 0 to 1.
 AssignmentPolicy rho_policy(double rho);
 
-/// Returns a policy that minimises the total divergence while the attention FLOPs stay within
-/// `budget`, a fraction of the FLOPs with all heads global. The result is optimal, except that with
-/// three or more patterns and many nearly tied heads, a warning may give a bound on its distance
-/// from the optimum.
+/// Returns a policy that minimises the heads' total divergence from full attention, using at most
+/// the fraction `budget` of full attention's FLOPs. The result is optimal unless a warning says how
+/// far from optimal it may be. That can happen with three or more patterns and many nearly tied
+/// heads.
 ///
 /// Throws `oasis::Error` (usage) unless `budget` is from 0 to 1. The policy throws the same error
 /// if the problem has no costs, or if even the cheapest pattern exceeds the budget.

@@ -8,19 +8,20 @@
 namespace oasis::routing {
 
 /// The measure of how much a head's attention changes when it is restricted to fewer keys; lower
-/// means less change. Below, p is a query's attention distribution and m its mass on the kept keys.
+/// means less change.
 enum class Score {
-  /// KL(p || p restricted), with `ScoreOptions::eps` in place of 0 on the dropped keys.
+  /// KL(full attention || restricted attention), with probability `ScoreOptions::eps` in place of 0
+  /// on the dropped keys.
   forward_floor,
-  reverse,      ///< KL(p restricted || p) = -ln m
-  leaked_mass,  ///< 1 - m
-  /// Measures how much the pattern changes the head's contribution to the residual stream: the mean
-  /// square of that change in a token, divided by the token's variance (docs/routing.md). Unlike
-  /// the other scores, it also depends on the attention values V.
+  reverse,      ///< KL(restricted || full attention) = -ln(attention mass on the kept keys)
+  leaked_mass,  ///< the attention mass on the dropped keys
+  /// How much the pattern changes the head's contribution to the residual stream: the mean square
+  /// of that change in a token, divided by the token's variance (docs/routing.md). Unlike the other
+  /// scores, it also depends on the attention values V.
   output,
 };
 
-/// The candidate patterns of the paper's Algorithm 1: "intra" and "window".
+/// The OASIS paper's candidate attention patterns: "intra" (same frame) and "window" (local).
 std::vector<std::string> default_patterns();
 
 /// Parameters of the head scores.

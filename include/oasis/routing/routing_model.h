@@ -19,21 +19,21 @@ namespace oasis::routing {
 struct RoutingModelOptions {
   c10::Device device = c10::Device(c10::kCPU);
   c10::ScalarType precision = c10::kFloat;  ///< dtype of the transformer's weights and matmuls
-  /// Set it to score a base model, such as Wan2.1, that was never trained with the projector. The
-  /// latents then come from the VAE encoder if the folder has one, and otherwise from the
-  /// projector, which must have been initialised by ridge regression.
+  /// Set it if the model is a base model, such as Wan2.1, not yet trained for upscaling. LQ clips
+  /// are then encoded by the folder's VAE encoder or, without one, by a projector fitted by ridge
+  /// regression (`TrainingNetwork::fit_projector`).
   bool on_base = false;
   ScoreOptions scores = {};
   std::optional<double> timestep = {};  ///< if set, it replaces the model's diffusion timestep
 };
 
-/// Measures how much each attention head would change under each candidate pattern. It holds a
-/// model folder's transformer with all heads global, and the projector or encoder that makes the
-/// transformer's input. Only one thread at a time may use an object.
+/// Measures how much each attention head would change under each candidate pattern. It runs a model
+/// folder's transformer with full attention in all heads. Only one thread at a time may use an
+/// object.
 class RoutingModel {
  public:
-  /// Throws `oasis::Error` if the model does not load, a pattern is not registered, or `on_base`
-  /// finds neither an encoder nor an initialised projector.
+  /// Loads the model. Throws `oasis::Error` if that fails, a pattern is unregistered, or
+  /// `options.on_base` is set and `folder` has neither a VAE encoder nor a fitted projector.
   RoutingModel(const std::filesystem::path& folder, const RoutingModelOptions& options);
 
   /// Scores every head on `clips`, and returns the input for `assign`: each pattern's divergence
@@ -45,17 +45,17 @@ class RoutingModel {
 
   // Internal: for the library itself; may change.
 
-  /// Returns the scores of one clip, averaged over its queries:
+  /// Scores each head and pattern on the clip `lq`, averaged over queries:
   /// `[layers, heads, scores, patterns]`. If `wanted` is `Score::output`, the axis `scores` holds
-  /// only that score; otherwise it holds the three other kinds. `lq` is `[1, 3, 4n+1, h, w]` in
-  /// [-1, 1], with h and w multiples of 4. Runs the transformer once. Throws `oasis::Error` if a
-  /// score is not finite.
+  /// only that score; otherwise it holds the three other `Score` kinds. `lq` is
+  /// `[1, 3, 4n+1, h, w]` in [-1, 1], with h and w multiples of 4. Runs the transformer once.
+  /// Throws `oasis::Error` if a score is not finite.
   at::Tensor score(const at::Tensor& lq, Score wanted = Score::forward_floor) const;
 
-  /// Measures how much each of `maps` changes the transformer's output (the velocity) on the clip
-  /// `lq`. Returns `[1 + maps]` values, float64 on the CPU: the squared norm of the velocity with
-  /// all heads global, and then, for each map, the squared norm of the difference from that
-  /// velocity. `lq` is shaped as for `score`.
+  /// Measures how much each assignment of attention patterns in `maps` changes the transformer's
+  /// output (the velocity) on the clip `lq`. Returns `[1 + maps]` values, float64 on the CPU: first
+  /// |v|^2, where v is the output with full attention, then |output - v|^2 for each map. `lq` is
+  /// shaped as for `score`.
   at::Tensor velocity_changes(const at::Tensor& lq,
                               const std::vector<nn::HeadPatterns>& maps) const;
 

@@ -14,17 +14,18 @@ class CustomSettings : public SettingsReader {};
 /// space before it creates the losses, so it relies on these figures. Sizes are per rank, and none
 /// may be negative.
 struct ExtensionNeeds {
-  /// Whether a custom loss reads the decoded frames, `LossInputs::video`. If neither a custom nor a
-  /// built-in loss needs them, a step skips the decoder. `Extensions::on_step` may then get no
-  /// "gain_db" (the training PSNR over bicubic).
+  /// Whether a custom loss reads the decoded frames, `LossInputs::video`. If no loss needs them,
+  /// training skips the decoder, and `StepInfo::values` may lack "gain_db" (the PSNR gain over
+  /// bicubic).
   bool frames = true;
-  /// The total number of elements in the losses' own trained parameters (`LossTerm::trained`). The
-  /// estimates add their float32 values, gradients and optimizer state.
+  /// The parameter count of all `LossTerm::trained` tensors. The memory and disk estimates add
+  /// their float32 values, gradients and optimizer state.
   std::int64_t trained_parameters = 0;
   std::int64_t frozen_bytes = 0;      ///< other weights on the device, such as a teacher's
   std::int64_t activation_bytes = 0;  ///< the losses' peak memory for one micro-batch
-  /// How many times the losses call `LossInputs::velocity` with gradients in one micro-batch. The
-  /// memory estimate adds the activations of these calls, so leave them out of `activation_bytes`.
+  /// How many times the losses run the DiT (`LossInputs::velocity`) with gradients per micro-batch.
+  /// The memory estimate adds the activations of these calls, so leave them out of
+  /// `activation_bytes`.
   std::int64_t velocity_calls = 0;
   /// Set it if a custom loss reads `LossInputs::target_latent`. The trainer then computes that
   /// latent even if the built-in `loss.latent` is off.

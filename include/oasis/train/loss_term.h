@@ -18,15 +18,15 @@ namespace oasis::train {
 /// artefacts. An empty vector means no shift.
 using Shifts = std::vector<std::array<std::int64_t, 2>>;
 
-/// Runs the DiT on a latent `[B, C, n+1, H, W]` with even H and W, at timesteps `[B]` from 0 to
+/// Runs the DiT on a latent `[B, C, frames, H, W]` with even H and W, at timesteps `[B]` from 0 to
 /// 1000. Returns the predicted velocity (noise minus clean latent) in float32. Throws
 /// `oasis::Error` for other shapes.
 using Velocity = std::function<at::Tensor(const at::Tensor& latent, const at::Tensor& timesteps)>;
 
 /// The inputs of a loss term for one micro-batch, on the training device. Each term gets its own
-/// copies of the tensors, so an in-place change affects only that term. Autograd treats the copies
-/// as the original tensors: a term can differentiate `video` with respect to `latent`, and a
-/// gradient hook on a copy sees the gradient of the whole loss.
+/// copies of the tensors, so an in-place change affects only that term. For autograd, the copies
+/// act as the originals: a term can differentiate `video` with respect to `latent`, and a gradient
+/// hook on a copy sees the gradient of the whole loss.
 struct LossInputs {
   /// The predicted frames `[B, 3, T, H, W]`, float32, not clamped. Undefined if the model outputs
   /// no frames, or if no loss needs them (`ExtensionNeeds::frames`).
@@ -36,15 +36,14 @@ struct LossInputs {
   at::Tensor latent;  ///< the predicted latent; undefined if the model has none
   /// The latent of `hq`. Defined if `loss.latent` is on or `ExtensionNeeds::target_latent` is set.
   at::Tensor target_latent;
-  Shifts shifts = {};     ///< random crop offsets, as LPIPS and the discriminator use them
+  Shifts shifts = {};     ///< the random crop offsets that LPIPS and the discriminator use
   std::int64_t step = 0;  ///< optimizer steps before this one
-  /// The LQ latent z_L (the paper's eq. 3), from which the DiT predicted `latent`. Defined when an
-  /// OASIS model is trained, except in decoder distillation (the section `distil`).
+  /// The latent of the LQ clip, which is the DiT's input (the paper's eq. 3). Defined only when
+  /// training an OASIS model, and not in decoder distillation.
   at::Tensor lq_latent = {};
   /// Runs the DiT that is being trained on a latent of your choice, differentiably, with the run's
-  /// attention patterns, LoRA, precision and gradient checkpointing. Calling it throws
-  /// `oasis::Error` if the run trains a custom model, or its configuration has `pretrain` or
-  /// `network`.
+  /// attention patterns, LoRA, precision and gradient checkpointing. It throws `oasis::Error` if
+  /// the run trains a custom model, a base model (`pretrain`) or a per-frame network (`network`).
   Velocity velocity = {};
   /// False in a step that updates only the losses' own parameters, such as a discriminator's (see
   /// `optimizer.critic_updates`). The model's outputs may then have no gradients, and a term may
@@ -69,19 +68,20 @@ class LossTerm {
  public:
   virtual ~LossTerm() = default;
 
-  /// Computes the term's loss values for one micro-batch. In a given step, it must return the same
-  /// names on every rank. For a resumed run to be exact, the values may depend only on `inputs`,
-  /// `trained()` and LibTorch's default random generator.
+  /// Computes the term's loss values for one micro-batch. Within a step, all ranks must return the
+  /// same `LossValue::name`s. For a resumed run to be exact, the values may depend only on
+  /// `inputs`, `trained()` and LibTorch's default random generator.
   virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
 
-  /// The term's own parameters, such as a discriminator's, which are trained along with the model.
-  /// They follow the rules of `TrainableModel::trained`, and their gradients are averaged over
-  /// ranks. They are saved in checkpoints and in `<output>/critic.safetensors`, but not in the
-  /// final model.
+  /// Returns this loss's own trainable parameters, such as a discriminator's: uniquely named leaf
+  /// tensors on the training device that require gradients. The trainer optimizes them, averaging
+  /// their gradients over ranks. It saves them in training checkpoints and
+  /// `<output>/critic.safetensors`, but not in the final model.
   ///
-  /// The gradients of all terms' parameters are first clipped as one group, and then clipped again
-  /// together with the model's. With `optimizer.critic_lr` or `optimizer.critic_updates`, the
-  /// model's gradients are clipped on their own instead.
+  /// Gradient clipping has two stages. The first clips the joint norm of all losses' parameter
+  /// gradients. The second clips those and the model's gradients together. If the configuration
+  /// sets `optimizer.critic_lr` or `optimizer.critic_updates`, the second stage clips only the
+  /// model's gradients.
   virtual nn::NamedTensors trained() const { return {}; }
 };
 

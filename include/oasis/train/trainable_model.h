@@ -32,16 +32,15 @@ class TrainableModel {
   /// result must be differentiable with respect to the trained parameters; validation and inference
   /// disable gradients.
   ///
-  /// A custom model can ignore `condition`. It is defined only for an OASIS model with
-  /// `train.condition_dropout`, as a tensor `[B]` that is 0 for the samples whose LQ frames the
-  /// decoder must not see.
+  /// Custom models can ignore `condition`. Only OASIS models with `train.condition_dropout` get it:
+  /// a tensor `[B]`, 0 where the decoder must not see that sample's LQ frames.
   virtual Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) = 0;
 
-  /// The tensors that the losses of a training step compare. If `output.video` is undefined, only
-  /// the latent loss and custom loss terms can be used.
+  /// The result of `predict_for_loss`. If `output.video` is undefined, only the latent loss and
+  /// custom loss terms can be used.
   struct Prediction {
     Output output;
-    at::Tensor target_latent;  ///< the target of `output.latent`; defined if `with_latent` was set
+    at::Tensor target_latent;  ///< the target of `output.latent`; defined if a loss needs it
   };
 
   /// The forward pass of a training step. Override it if the model also needs the HQ clip
@@ -55,8 +54,8 @@ class TrainableModel {
   /// `torch::nn::Module::train`.
   virtual void set_training_mode(bool /*training*/) {}
 
-  /// Internal: decodes a latent to frames for decoder distillation (the section `distil`), which
-  /// only built-in models support.
+  /// Internal: decodes a latent to frames for decoder distillation, which only built-in models
+  /// support.
   virtual at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const;
 
   /// The ways of saving memory that the trainer asks a model to use.
@@ -66,23 +65,23 @@ class TrainableModel {
     bool offload = false;             ///< offload to host RAM the tensors that a step does not need
   };
 
-  /// Called once before the first step. A custom model is asked for gradient checkpointing only if
-  /// `train.recompute` is `dit` or `all`. The default implementation warns that it ignores such a
-  /// request.
+  /// Override it to support the memory-saving methods in `savings`. Called once, before the first
+  /// step. A custom model is asked for gradient checkpointing only if `train.recompute` is `dit` or
+  /// `all`; the default then only warns.
   virtual void apply_memory_savings(const MemorySavings& savings);
 
   /// Returns the rules by which inference cuts a video into clips for `forward`: the allowed frame
-  /// counts, sizes and overlaps. If your model's factory loaded a `model::Network`, `defaults`
-  /// holds the rules of the first one. Otherwise it allows clips of 4n+1 frames whose sides are
-  /// multiples of 4. The scale must stay 4.
+  /// counts, sizes and overlaps. `defaults` holds the rules of the first `model::Network` that
+  /// `Extensions::model` loaded. If it loaded none, `defaults` allows clips of 4n+1 frames whose
+  /// sides are multiples of 4. The scale must stay 4.
   virtual model::ClipRules inference_rules(const model::ClipRules& defaults) const {
     return defaults;
   }
 
   /// Returns the peak memory of `forward` without gradients, in bytes, for an LQ clip of this size.
-  /// Inference uses it to choose the size of tiles and chunks. If no value is returned, the
-  /// estimate is 1.5 times that of the largest `model::Network` that your model's factory loaded.
-  /// Without such a network, it is 1 KiB for each output pixel of the clip.
+  /// Inference uses it to choose the size of tiles and chunks. Without a value, inference assumes
+  /// 1.5 times the memory of the largest `model::Network` that `Extensions::model` loaded or, if it
+  /// loaded none, 1 KiB per output pixel of the clip.
   virtual std::optional<std::int64_t> inference_bytes(std::int64_t /*frames*/,
                                                       std::int64_t /*height*/,
                                                       std::int64_t /*width*/) const {
@@ -90,8 +89,7 @@ class TrainableModel {
   }
 
   /// The trained parameters: leaf tensors on the model's device that require gradients, with unique
-  /// names. The log groups them by the part of the name before the first dot, and shows one
-  /// gradient norm for each group.
+  /// names. The log shows one gradient norm per name prefix (up to the first dot).
   const nn::NamedTensors& trained() const { return trained_; }
   /// The frozen parameters. The trainer only counts them.
   const nn::NamedTensors& frozen() const { return frozen_; }
@@ -107,13 +105,12 @@ class TrainableModel {
   /// parameter itself.
   virtual checkpoint::StateDict unrounded() const { return {}; }
 
-  /// The name of the model that training began from. It becomes a part of the `provenance` text
-  /// that `save` receives.
+  /// The name of the model that training began from, for the `provenance` argument of `save`.
   virtual std::string origin() const { return "a custom model"; }
 
   /// Creates `folder` and writes the model into it; called on rank 0. `master` holds the trained
   /// weights and `ema` their EMA, as float32 CPU tensors under the names of `trained()`. `ema` is
-  /// empty if the run keeps no EMA. The default writes them to `weights.safetensors` and
+  /// empty if the run keeps no EMA. The default writes the two to `weights.safetensors` and
   /// `weights_ema.safetensors`, which inference loads.
   virtual void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
                     const checkpoint::StateDict& ema, const std::string& provenance) const;

@@ -34,8 +34,8 @@ struct StepInfo {
   /// The step's row of `log.csv`, averaged over all ranks: "loss", "loss/NAME", "rate",
   /// "grad_norm" and others.
   const std::map<std::string, double>& values;
-  /// The model, with the weights after this step's update. If the callback changes the weights, the
-  /// next step overwrites those changes.
+  /// The model after this step's update. The next step overwrites any changes that the callback
+  /// makes to its weights.
   TrainableModel& model;
   /// Set it to true, on any rank, to end the run after this step. The run then validates, saves a
   /// checkpoint and writes the model. If it is resumed later, it continues to `train.steps`.
@@ -44,40 +44,38 @@ struct StepInfo {
 
 /// Custom parts of a training run. Each is optional, and every rank must supply the same ones.
 ///
-/// With a custom model or custom losses, the trainer seeds LibTorch's default generator: from the
-/// run's `seed` before it calls `model` or `losses`, and from `seed` and the sample's number before
-/// each micro-batch. Random initialisation and dropout thus do not depend on the rank or on
-/// resuming.
+/// With a custom model or losses, random initialisation and dropout do not depend on the rank or on
+/// resuming, because the trainer seeds LibTorch's default generator. It uses the run's `seed`
+/// before calling `model` or `losses`, and `seed` and the sample's number before each micro-batch.
 ///
 /// If the configuration has a section `evaluation`, rank 0 upscales whole test clips between steps,
-/// in chunks and tiles as inference does. For this it runs the same instance of your custom model
-/// or adapter that is being trained, in evaluation mode and without gradients, with the EMA weights
-/// if the run keeps them. Your code must therefore accept other clip sizes than the training crop
-/// (see `TrainableModel::inference_rules`). The trained weights, registered buffers and the default
+/// in chunks and tiles as inference does. It uses the very model or adapter instance being trained,
+/// in evaluation mode and without gradients, with the EMA weights if the run keeps them. Your code
+/// must therefore accept other clip sizes than the training crop (see
+/// `TrainableModel::inference_rules`). The trained weights, registered buffers and the default
 /// generators are restored afterwards, but any other state that your code changes is not.
 struct Extensions {
   /// Builds a custom model to train in place of an OASIS model. It receives the rank's device and
-  /// the configuration's `precision`. The configuration must not have keys that only apply to OASIS
-  /// models, such as `head_map`, and `loss.latent` is off by default.
+  /// the configuration's `precision`. With a custom model, `loss.latent` is off by default, and
+  /// OASIS-only keys such as `head_map` are not allowed.
   ///
-  /// The trainer may call this function again after training, to check that a second instance can
-  /// be restored from the saved state. Whenever a loss or `on_step` runs, the most recently built
-  /// instance is the one that is being trained.
+  /// The trainer may call it again after training, to check that the saved state loads into a new
+  /// instance. Losses and `on_step` can rely on the latest instance being the one in training.
   std::function<std::unique_ptr<TrainableModel>(c10::Device, c10::ScalarType)> model = {};
-  /// Creates loss terms that are added to the built-in losses of the configuration. With custom
-  /// terms, the configuration may turn all built-in losses off.
+  /// Creates loss terms to add to the built-in losses. The configuration may then turn all built-in
+  /// losses off.
   std::function<LossTerms(c10::Device)> losses = {};
   /// Supplies the training samples, in place of the configuration's `data.train`.
   std::shared_ptr<const data::SampleSource> samples = {};
-  /// Called on every rank after each optimizer step, with gradients disabled; not in a dry run.
+  /// Called on every rank after each optimizer step, without gradients. A dry run never calls it.
   std::function<void(StepInfo&)> on_step = {};
   /// Reads your own settings from the configuration's section `custom:`, and returns what the
   /// custom losses need. A key of that section that the function does not read is an error. It must
   /// not keep a reference to its argument.
   ///
-  /// It is called once in each training process, before the other extensions are used, and also for
-  /// `--plan`. If a resumed run of a custom model has no step left to train, the function may be
-  /// called a second time, with the settings stored in the checkpoint.
+  /// Each training process calls it once, before using the other extensions; so does
+  /// `oasis-train --plan`. Resuming a finished run of a custom model may call it again, with the
+  /// checkpoint's settings.
   std::function<ExtensionNeeds(const CustomSettings&)> configure = {};
 };
 
@@ -89,9 +87,10 @@ struct TrainingResult {
   double last_loss = 0;      ///< the latest "loss" in `log.csv`; 0 if this call took no step
 };
 
-/// Trains a model: samples in a fixed order, gradients averaged over micro-batches and ranks,
-/// AdamW, validation, checkpoints and logs (docs/runs.md). With the same configuration and
-/// thread count, a run on the CPU is bit-identical no matter where it was interrupted and resumed.
+/// Trains a model with AdamW, and validates, saves checkpoints and logs (docs/runs.md). Samples
+/// come in a fixed order, and gradients are averaged over micro-batches and ranks. With the same
+/// configuration and thread count, a run on the CPU is bit-identical no matter where it was
+/// interrupted and resumed.
 ///
 /// Under torchrun, Slurm or MPI, every process constructs a `Trainer` and makes the same calls. A
 /// `Trainer` installs no signal handlers. To save on Ctrl-C, or to start the ranks from your
@@ -112,10 +111,10 @@ class Trainer {
   Trainer(Trainer&& other) noexcept;
   ~Trainer();
 
-  /// Restores the newest good checkpoint of the output folder, and returns false if there is none.
-  /// Throws `oasis::Error` if the checkpoint's parameters differ from the model's in name, shape or
-  /// order. It only warns if the checkpoint was written with a different set of `Extensions`, or
-  /// with different names of custom loss values.
+  /// Restores the output folder's newest usable training checkpoint (docs/restarts.md); returns
+  /// false if there is none. Throws `oasis::Error` if the checkpoint's parameters differ from the
+  /// model's in name, shape or order. If only the set of `Extensions` or the custom losses' names
+  /// have changed, it warns and resumes.
   bool resume();
 
   /// Trains to the last step and writes the model to `<output>/model`. If a resumed run has already
@@ -127,8 +126,8 @@ class Trainer {
 
   // Internal: for the library itself; may change.
 
-  /// Builds a trainer from an already parsed configuration, and loads the model and the networks
-  /// that the losses need. `validation` may be empty. The samples come from `source`, and
+  /// Builds a trainer from a parsed configuration, and loads the model and the networks that the
+  /// losses need. `validation` may be empty. The samples come from `source`, and
   /// `extensions.samples` is ignored.
   Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
           std::shared_ptr<Comm> comm,
@@ -136,13 +135,13 @@ class Trainer {
           const Extensions& extensions = {}, std::shared_ptr<TestSets> test_sets = {});
   /// Times a few training steps without saving anything.
   DryRun dry_run();
-  /// Returns the run's validation scores. Call it, like `times`, on rank 0 after `run`.
+  /// Return the validation scores and step times. Call both on rank 0, after `run`.
   RunScores scores() const;
   StepTimes times() const;
 
  private:
   class Loop;
-  std::unique_ptr<RunSession> session_;  ///< null with the internal constructor
+  std::unique_ptr<RunSession> session_;  ///< null if built from a `TrainConfig`
   std::unique_ptr<Loop> loop_;
 };
 

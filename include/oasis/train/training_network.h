@@ -16,7 +16,7 @@ namespace oasis::train {
 /// for invalid arguments. The folder that the network was loaded from is never changed.
 class TrainingNetwork : public model::Network {
  public:
-  /// Loads a model folder as `Network::load` does, but takes the raw weights instead of the EMA.
+  /// Loads a model folder as `Network::load` does, but with the trained weights, not their EMA.
   explicit TrainingNetwork(const std::filesystem::path& folder,
                            const model::LoadOptions& options = {});
 
@@ -26,17 +26,17 @@ class TrainingNetwork : public model::Network {
   /// and throws if the model folder has none.
   at::Tensor encode(const at::Tensor& hq);
 
-  /// Initialises the projector by ridge regression, so that it approximates the VAE encoder's
-  /// latents of the upscaled `lq_clips`. Each clip is shaped as for `project`. Returns the fit's
-  /// R^2. If the model used the VAE encoder for its LQ frames, it uses the projector from now on.
+  /// Initialises the projector by ridge regression, so that its output for each of `lq_clips`
+  /// approximates the VAE latent of that clip upscaled. Each clip is shaped as for `project`.
+  /// Returns the fit's R^2. Afterwards the model always encodes LQ frames with the projector.
   double fit_projector(const std::vector<at::Tensor>& lq_clips);
 
-  /// Sets the heads' attention patterns, and records the map so that `save` writes it. Patterns
-  /// that are set with `dit->set_head_patterns` are not saved.
+  /// Sets each head's attention pattern. Unlike with `dit->set_head_patterns`, `save` then writes
+  /// these patterns.
   void set_head_map(const nn::HeadMap& map);
 
-  /// Sets the timestep (0 to 1000) and sigma (0 to 1) of the diffusion step z_H = z_L - sigma *
-  /// dit(z_L). `restore` uses both values, and `save` writes them.
+  /// Sets the DiT's timestep (0 to 1000) and the noise level sigma (0 to 1) with which `restore`
+  /// computes `latent - sigma * dit(latent)`. `save` writes both.
   void set_timestep(double timestep, double sigma);
 
   /// Atomically writes the network as a model folder `out`, which all OASIS programs can load.
