@@ -169,8 +169,9 @@ class Merger {
   }
 
   /// Merges a single LoRA file into the model that it was trained on, and writes the result to
-  /// `folder`. The LoRA was trained on the raw weights, so the model's EMA files are dropped,
-  /// except for parts that already hold the weights trained with this LoRA.
+  /// `folder`. The LoRA was trained on the non-EMA weights, so the model's EMA files are dropped.
+  /// A part such as the projector keeps its EMA file only if the LoRA's run trained that part too,
+  /// and the user has already copied the trained part into the model.
   void merge_file_into_start(const std::filesystem::path& folder) const {
     copy_weights(source_, folder, {"dit"});
     const auto changed = train::changed_parts(lora_.raw);
@@ -182,9 +183,9 @@ class Merger {
     write_dit(kRawDit, lora_.raw, folder / kRawDit);
   }
 
-  /// Reproduces the final model of the LoRA's training `run` in `folder`. The LoRA is merged into
-  /// the source's raw DiT. The projector and the decoder come from `run` if it changed them, and
-  /// otherwise from the source.
+  /// Rebuilds the final model of the training run that made the LoRA, and writes it to `folder`.
+  /// The LoRA is merged into the non-EMA DiT of the source model. The projector and the decoder
+  /// come from `run` if the run changed them, and otherwise from the source model.
   void rebuild(const model::ModelFolder& run, const std::filesystem::path& folder) {
     model::ModelDescription about = model::read_model_description(run);
     if (model::sizes_text(about.dit, about.vae) != model::sizes_text(about_.dit, about_.vae)) {

@@ -38,7 +38,7 @@ struct TrainingPlan {
   bool offload = false;
   std::int64_t vram = 0;  ///< bytes per GPU, including the allocator's cache
   std::int64_t host = 0;  ///< peak bytes of RAM per machine, reached while saving a model
-  /// The bytes of `host` that the data loader takes: its working memory, plus its prefetched
+  /// The data loader's RAM in bytes, included in `host`: its working memory, plus its prefetched
   /// samples if `data.ahead` is `auto`. This is a rough estimate, so it never causes a run to be
   /// refused.
   std::int64_t loader = 0;

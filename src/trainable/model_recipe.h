@@ -73,7 +73,7 @@ struct ModelRecipe {
   std::string head_map;
   /// The fraction of attention heads that keep global attention, 0 to 1; used only with `head_map:
   /// start`. If it differs from the start model's fraction, each head's attention pattern is chosen
-  /// again. If unset, an existing head map is kept, and a new one uses 0.4.
+  /// again. If unset, the start model keeps its head map; an untrained one without a map gets 0.4.
   std::optional<double> rho;
   std::uint64_t seed = 0;
   int stage = 1;  ///< the training stage, 1 or 2; each stage draws different random numbers

@@ -14,8 +14,8 @@
 namespace oasis::model {
 
 struct TileSettings {
-  Size tile;  ///< in LQ pixels; 0x0 chooses the size automatically
-  std::int64_t overlap = 16;  ///< between tiles, in LQ pixels
+  Size tile;                       ///< in LQ pixels; 0x0 chooses the size automatically
+  std::int64_t overlap = 16;       ///< between tiles, in LQ pixels
   std::int64_t memory_budget = 0;  ///< bytes that an automatic tile size must fit; 0: no limit
 };
 

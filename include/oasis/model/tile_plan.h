@@ -24,7 +24,7 @@ struct Span {
 
 /// How a padded frame is cut into equal tiles. Tile (r, c) covers `rows[r]` x `cols[c]`.
 struct TilePlan {
-  Size frame;              ///< the frame size before padding
+  Size frame;   ///< the frame size before padding
   Size padded;  ///< the frame size after padding to multiples of `plan_tiles`' `size_step`
   std::vector<Span> rows;  ///< the tiles' row ranges in the padded frame
   std::vector<Span> cols;

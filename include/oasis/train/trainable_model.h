@@ -71,9 +71,9 @@ class TrainableModel {
   virtual void apply_memory_savings(const MemorySavings& savings);
 
   /// Returns the rules by which inference cuts a video into clips for `forward`: the allowed frame
-  /// counts, sizes and overlaps. `defaults` holds the rules of the first `model::Network` that
-  /// `Extensions::model` loaded. If it loaded none, `defaults` allows clips of 4n+1 frames whose
-  /// sides are multiples of 4. The scale must stay 4.
+  /// counts, sizes and overlaps. If your model's factory loaded a `model::Network`, `defaults`
+  /// holds the rules of the first such network. Otherwise `defaults` allows clips of 4n+1 frames
+  /// whose sides are multiples of 4. The scale must stay 4.
   virtual model::ClipRules inference_rules(const model::ClipRules& defaults) const {
     return defaults;
   }

@@ -78,8 +78,8 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       on_step_(extensions.on_step),
       training_(config_, std::move(source), device, comm_, extensions),
       validator_(config_, *comm_, std::move(validation), std::move(test_sets)) {
-  // Record which model the run starts from, unless `start` is a checkpoint. That happens only in a
-  // dry run, which saves nothing and so needs no record.
+  // Record which model the run starts from. `start` can be a checkpoint here only in a dry run,
+  // which saves nothing and so needs no record.
   if (!extensions.model && !config_.start.empty() &&
       !catalogue::model_at(config_.start).checkpoint) {
     state_.origin = run_origin(config_, config_.output);

@@ -9,7 +9,7 @@
 namespace oasis::train {
 namespace {
 
-/// The number of consecutive intervals between validations that must all show signs of blur.
+/// The trainer warns of blur only after this many validations in a row have shown signs of it.
 constexpr int kBlurIntervals = 3;
 constexpr double kBlurWarpRatio = 0.5;
 constexpr double kBlurSharpnessRatio = 0.85;  ///< relative to the sharpness of bicubic upscaling
