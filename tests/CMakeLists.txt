@@ -83,8 +83,17 @@ foreach(folder flow losses routing data metrics bench)
   endif()
 endforeach()
 add_dependencies(bench_test oasis-bench)
+# AddressSanitizer's quarantine keeps freed memory, so tests of peak memory run separately, without it.
+set(peak_memory_cases)
+if(OASIS_SANITIZE)
+  set(peak_memory_cases LoaderMemory.EightCpusStayWithinTheRamOnLargePhotos LargeModel.MergingHoldsOneTensorAtATime)
+endif()
 oasis_test(train TENSORS SHARDS 3 LONG TrainTiny.ShortMakesATrainedModelOnce Resume.TwentyKillsLoseNothing
-           Rehearsal.TheDocumentedWayWorksTheFirstTime Rehearsal.TheFastRecipeWorksAsDocumented)
+           Rehearsal.TheDocumentedWayWorksTheFirstTime Rehearsal.TheFastRecipeWorksAsDocumented ${peak_memory_cases})
+foreach(case ${peak_memory_cases})
+  set_property(TEST train_test.${case} PROPERTY ENVIRONMENT_MODIFICATION
+               ASAN_OPTIONS=string_append::quarantine_size_mb=0 OMP_NUM_THREADS=set:1)
+endforeach()
 if(OASIS_WITH_MEDIA)
   # GCC 12 takes string concatenation for overlapping memory (GCC bug 105651).
   target_compile_options(media_test PRIVATE -Wno-restrict)

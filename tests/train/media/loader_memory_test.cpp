@@ -16,9 +16,6 @@ namespace {
 using LoaderMemory = test::FolderTest;
 
 TEST_F(LoaderMemory, EightCpusStayWithinTheRamOnLargePhotos) {
-#ifdef __SANITIZE_ADDRESS__
-  GTEST_SKIP() << "AddressSanitizer keeps freed memory, which raises the peak";
-#endif
   constexpr std::int64_t ram = 390'000'000, cpus = 8;
   for (int i = 0; i < cpus; ++i) {
     // Eight threads would need 0.9 GB. Unnumbered names spare the comparison of the photos.

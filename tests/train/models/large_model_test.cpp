@@ -72,9 +72,6 @@ class LargeModel : public test::FolderTest {
 };
 
 TEST_F(LargeModel, MergingHoldsOneTensorAtATime) {
-#ifdef __SANITIZE_ADDRESS__
-  GTEST_SKIP() << "AddressSanitizer keeps freed memory, which raises the peak";
-#endif
   const std::string checkpoint = "run/checkpoints/" + checkpoint_name(1);
   make_clip("small.mkv", "-f lavfi -i testsrc2=size=16x16 -frames:v 1 -c:v ffv1");
   const auto measure = [&](std::int64_t layers) {
