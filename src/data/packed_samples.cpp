@@ -144,6 +144,7 @@ void PackedWriter::finish() {
     tensors.emplace(fmt::format("lq.{:08}", n), to_bytes(sample.lq));
     metadata.emplace(fmt::format("origin.{:08}", n), utf8_name(sample.origin));
     metadata.emplace(fmt::format("degradation.{:08}", n), sample.degradation);
+    if (sample.has_direction) metadata.emplace(fmt::format("has_direction.{:08}", n), "true");
   }
   checkpoint::write_safetensors(shard_path(pending_.front().first), tensors, metadata);
   pending_.clear();
@@ -153,6 +154,12 @@ std::vector<fs::path> packed_shards(const fs::path& folder) {
   std::vector<fs::path> shards = safetensors_below(folder);
   std::erase_if(shards, [](const fs::path& path) { return !is_packed_shard(path); });
   return shards;
+}
+
+std::set<fs::path> pack_folders(const fs::path& folder) {
+  std::set<fs::path> folders;
+  for (const fs::path& shard : packed_shards(folder)) folders.insert(shard.parent_path());
+  return folders;
 }
 
 PackedSource::PackedSource(const fs::path& folder, const PackedOptions& options)
@@ -216,14 +223,17 @@ void PackedSource::add_shard(const fs::path& path) {
                               path.string(), name, hq.size(1), hq.size(3), hq.size(2),
                               options_.frames, options_.width, options_.height));
     }
-    entries_.push_back({hq, lq->second, text("origin." + name), text("degradation." + name)});
+    entries_.push_back({hq, lq->second, text("origin." + name), text("degradation." + name),
+                        text("has_direction." + name) == "true" ||
+                            options_.with_direction.contains(path.parent_path())});
   }
 }
 
 TrainingSample PackedSource::sample(std::uint64_t uid) const {
   const Entry& entry = entries_[clip_of_sample(uid, entries_.size(), options_.seed)];
   const Corner corner = draw_corner(uid, options_, entry.lq);
-  const Orientation orientation = draw_orientation(uid, options_);
+  const Orientation orientation =
+      entry.has_direction ? Orientation() : draw_orientation(uid, options_);
   const auto cut = [&](const at::Tensor& clip, std::int64_t scale) {
     const at::Tensor part =
         clip.narrow(1, corner.frame, options_.frames)
@@ -231,7 +241,8 @@ TrainingSample PackedSource::sample(std::uint64_t uid) const {
             .narrow(3, corner.x * scale, options_.width / options_.scale * scale);
     return to_floats(orient(part, orientation));
   };
-  return {uid, cut(entry.hq, options_.scale), cut(entry.lq, 1), entry.origin, entry.degradation};
+  return {uid,          cut(entry.hq, options_.scale), cut(entry.lq, 1),
+          entry.origin, entry.degradation,             entry.has_direction};
 }
 
 }  // namespace oasis::data

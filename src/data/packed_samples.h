@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,5 +42,8 @@ class PackedWriter {
 /// `folder` is no folder. Other safetensors files and hidden names are skipped. Throws
 /// `oasis::Error` if a subfolder cannot be searched.
 std::vector<std::filesystem::path> packed_shards(const std::filesystem::path& folder);
+
+/// The folders that hold those shards.
+std::set<std::filesystem::path> pack_folders(const std::filesystem::path& folder);
 
 }  // namespace oasis::data

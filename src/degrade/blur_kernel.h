@@ -15,6 +15,11 @@ enum class BlurType {
   sinc,               ///< circular low-pass with cut-off omega
 };
 
+inline bool is_aniso(BlurType type) {
+  return type == BlurType::aniso || type == BlurType::generalized_aniso ||
+         type == BlurType::plateau_aniso;
+}
+
 /// All types read what they need and ignore the rest.
 struct KernelParameters {
   BlurType type = BlurType::iso;

@@ -16,11 +16,6 @@ std::string number(double first, double last) {
   return span(fmt::format("{:.2f}", first), fmt::format("{:.2f}", last));
 }
 
-bool is_aniso(BlurType type) {
-  return type == BlurType::aniso || type == BlurType::generalized_aniso ||
-         type == BlurType::plateau_aniso;
-}
-
 std::string text_of(const BlurPlan& blur) {
   const BlurState &a = blur.frames.front(), &b = blur.frames.back();
   std::string text = fmt::format(

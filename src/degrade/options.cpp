@@ -1,5 +1,7 @@
 #include "degrade/options.h"
 
+#include <algorithm>
+#include <cmath>
 #include <numbers>
 
 namespace oasis::degrade {
@@ -8,6 +10,21 @@ Walk BlurOptions::omega_for(std::int64_t kernel_size) const {
   if (!omega_auto) return omega;
   const double pi = std::numbers::pi;
   return {kernel_size < 13 ? pi / 3 : pi / 5, pi, omega.step};
+}
+
+bool has_direction(const DegradationOptions& options) {
+  return std::ranges::any_of(options.operators, [](const OperatorOptions& op) {
+    if (op.probability == 0) return false;
+    const auto* blur = std::get_if<BlurOptions>(&op.kind);
+    if (blur == nullptr) return std::holds_alternative<RegisteredOptions>(op.kind);
+    // The tolerance accepts pi written as 3.14.
+    const double half_turns = (blur->theta.high - blur->theta.low) / std::numbers::pi;
+    if (half_turns > 0.5 && std::abs(half_turns - std::round(half_turns)) < 0.01) return false;
+    for (std::size_t i = 0; i < blur->types.values.size(); ++i) {
+      if (is_aniso(blur->types.values[i]) && blur->types.probabilities[i] > 0) return true;
+    }
+    return false;
+  });
 }
 
 DegradationOptions default_options() {

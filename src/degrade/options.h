@@ -135,6 +135,11 @@ struct DegradationOptions {
   std::vector<ShuffledGroups> steps;  ///< in order; every operator in exactly one
 };
 
+/// Whether the degradation treats some direction differently from others, so that its result must
+/// not be flipped or transposed. That is assumed of every registered operator, and holds for an
+/// anisotropic blur whose range of `theta` is not a multiple of 180 degrees.
+bool has_direction(const DegradationOptions& options);
+
 /// The values of the keys that a file omits. They do not follow edits of the shipped files.
 DegradationOptions default_options();
 

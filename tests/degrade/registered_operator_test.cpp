@@ -13,6 +13,7 @@
 #include "oasis/degrade/operator.h"
 #include "support/error_of.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "test_clip.h"
 
 namespace oasis::degrade {
@@ -183,6 +184,23 @@ TEST_F(RegisteredOperator, ErrorsOfTheSettingsNameIt) {
     const std::string operators = "{op: probe, " + keys + "}," + target_;
     EXPECT_THAT(test::error_of([&] { pipeline_of(operators); }),
                 ::testing::AllOf(::testing::StartsWith("operator 'probe': "), HasSubstr(part)));
+  }
+}
+
+TEST_F(RegisteredOperator, ItHasADirectionAndSoHasABlurThatPrefersAngles) {
+  const std::vector<std::pair<std::string, bool>> cases = {
+      {"{op: probe}", true},
+      {"{op: probe, prob: 0}", false},
+      {"{op: blur}", false},
+      {"{op: blur, theta: {range: [0, 3.14]}}", false},
+      {"{op: blur, theta: {range: [0, 0]}}", true},
+      {"{op: blur, theta: {range: [-2, 2]}}", true},
+      {"{op: blur, theta: {range: [0, 0]}, types: {iso: 1, sinc: 1, aniso: 0}}", false}};
+  for (const auto& [op, expected] : cases) {
+    EXPECT_EQ(has_direction(pipeline_of(op + ", {op: resize_to_target}").options()), expected) << op;
+  }
+  for (const auto& file : std::filesystem::directory_iterator(test::source_dir() + "/configs/degrade")) {
+    EXPECT_FALSE(has_direction(load_options(file))) << file;
   }
 }
 

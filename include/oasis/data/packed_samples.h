@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,12 +26,18 @@ struct PackedOptions {
   /// frames.
   std::string teacher = {};
   std::int64_t scale = 4;  ///< ratio of HQ size to LQ size
+
+  // Internal: for the library itself; may change.
+
+  /// Folders whose samples all count as having a direction, even if their shards do not say so.
+  std::set<std::filesystem::path> with_direction = {};
 };
 
 /// Reads training samples from the shards that `oasis-data pack` wrote to a folder and its
 /// subfolders, in a new random order for each epoch. Each sample is cropped to the size in
 /// `PackedOptions`. The crop's first frame, position (aligned to LQ pixels) and orientation depend
-/// only on the seed and the sample's number (`uid`).
+/// only on the seed and the sample's number (`uid`). A sample whose degradation has a direction
+/// (`TrainingSample::has_direction`) keeps the orientation with which it was packed.
 class PackedSource : public SampleSource {
  public:
   /// Throws `oasis::Error` (unreadable_input) if there is no shard, a shard is unreadable or empty,
@@ -45,6 +52,7 @@ class PackedSource : public SampleSource {
   struct Entry {
     at::Tensor hq, lq;  ///< uint8, views of the mapped shard
     std::string origin, degradation;
+    bool has_direction = false;
   };
 
   void require_teacher(const std::filesystem::path& shard, const std::string& teacher) const;

@@ -16,6 +16,8 @@ struct TrainingSample {
   at::Tensor lq;            ///< [3, T, H/4, W/4] for an x4 model, float32 in [-1, 1]
   std::string origin;       ///< file, first frame and crop position, for logs and contact sheets
   std::string degradation;  ///< the randomly drawn degradations, one operator per line
+  /// The degradation has a direction, so the sample must not be flipped or transposed any more.
+  bool has_direction = false;
 };
 
 /// How samples are cropped from videos and photos (docs/degradations.md).

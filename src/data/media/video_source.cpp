@@ -139,6 +139,20 @@ Stretch draw_stretch(const Clip& clip, std::int64_t wanted, const CropOptions& c
   return {longest.first, longest.second, 1, reversed};
 }
 
+// Flips and transposes an image in place.
+void orient_image(cv::Mat& image, const Orientation& orientation) {
+  if (orientation.left_right) cv::flip(image, image, 1);
+  if (orientation.top_bottom) cv::flip(image, image, 0);
+  if (orientation.transposed) cv::transpose(image, image);
+}
+
+// Where `part` of an image of this `size` lies after `orient_image`.
+cv::Rect oriented_part(cv::Rect part, cv::Size size, const Orientation& orientation) {
+  if (orientation.left_right) part.x = size.width - part.br().x;
+  if (orientation.top_bottom) part.y = size.height - part.br().y;
+  return orientation.transposed ? cv::Rect(part.y, part.x, part.height, part.width) : part;
+}
+
 // Frames [first, first + count) cut to `part`, as [3, T, H, W] in [-1, 1].
 at::Tensor to_tensor(const degrade::Frames& frames, std::int64_t first, std::int64_t count,
                      const cv::Rect& part, const Orientation& orientation) {
@@ -149,11 +163,7 @@ at::Tensor to_tensor(const degrade::Frames& frames, std::int64_t first, std::int
     frame(part).convertTo(values, CV_32FC3, 1.0 / 127.5, -1.0);
     for (int c = 0; c < 3; ++c) planes[c] = cv::Mat(part.size(), CV_32F, clip[c][t].data_ptr());
     cv::split(values, planes);
-    for (cv::Mat& plane : planes) {
-      if (orientation.left_right) cv::flip(plane, plane, 1);
-      if (orientation.top_bottom) cv::flip(plane, plane, 0);
-      if (orientation.transposed) cv::transpose(plane, plane);
-    }
+    for (cv::Mat& plane : planes) orient_image(plane, orientation);
   }
   return clip;
 }
@@ -325,6 +335,16 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
     stretch.arrange(frames, wanted);
   }
 
+  // A degradation with a direction keeps it only if the block is oriented first. Otherwise each
+  // sample is oriented afterwards, which gives more variety.
+  const bool has_direction = pipeline_ && degrade::has_direction(pipeline_->options());
+  const Orientation before = has_direction ? draw_orientation(crop, random) : Orientation();
+  if (has_direction) {
+    for (cv::Mat& frame : frames) {
+      frame = frame.clone();  // Repeated frames share their pixels.
+      orient_image(frame, before);
+    }
+  }
   const auto [degraded, description] = degrade_block(pipeline_.get(), frames, key, scale);
   std::vector<TrainingSample> samples;
   for (const std::uint64_t uid : uids) {
@@ -335,13 +355,15 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
         static_cast<int>(own.integer(place(kInnerY), 0, (height - size.height) / scale)),
         size.width / scale, size.height / scale);
     const cv::Rect high(low.tl() * scale, size);
-    const Orientation orientation = draw_orientation(crop, own);
+    const Orientation after = has_direction ? Orientation() : draw_orientation(crop, own);
+    const cv::Rect hq_part = oriented_part(high, block.size(), before);
+    const cv::Rect lq_part = oriented_part(low, block.size() / scale, before);
     samples.push_back(
-        {uid, to_tensor(degraded.hq, inner, crop.frames, high, orientation),
-         to_tensor(degraded.lq, inner, crop.frames, low, orientation),
+        {uid, to_tensor(degraded.hq, inner, crop.frames, hq_part, after),
+         to_tensor(degraded.lq, inner, crop.frames, lq_part, after),
          fmt::format("{} {} at {},{}{}", clip.path.filename().string(), stretch.describe(inner),
                      block.x + high.x, block.y + high.y, reduction == 1 ? "" : " of half the size"),
-         description});
+         description, has_direction});
   }
   return samples;
 }

@@ -92,6 +92,21 @@ data::PackSettings frame_order_settings(const DataConfig& data) {
   return settings;
 }
 
+std::set<std::filesystem::path> packs_with_direction(const DataConfig& data) {
+  std::set<std::filesystem::path> packs;
+  for (const std::filesystem::path& folder : data::pack_folders(data.train)) {
+    failure_of([&] {
+      const std::string text = data::recorded_setting(folder, "degradation").value_or("");
+      const auto root = config::ConfigNode::parse(text, "");
+      if (!root.has("degradation")) return;  // The record names a built-in degradation.
+      // If reading fails, the degradation has an operator that another program registered.
+      packs.insert(folder);
+      if (!has_direction(degrade::read_options(root.child("degradation")))) packs.erase(folder);
+    });
+  }
+  return packs;
+}
+
 void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn) {
   std::set<std::string> degradations;
   std::map<std::filesystem::path, data::PackedClips> packs;

@@ -341,7 +341,8 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
   if (!data::packed_shards(data.train).empty()) {
     auto packed = std::make_shared<data::PackedSource>(
         data.train, data::PackedOptions{data.frames, data.width, data.height, data.flip, data.turn,
-                                        config.seed, config.teacher, config.scale});
+                                        config.seed, config.teacher, config.scale,
+                                        packs_with_direction(data)});
     log::info("{} packed samples", packed->epoch_size());
     warn_of_packed_samples(config, packed->epoch_size(), warn);
     return as_learnt(std::move(packed), config);
