@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,10 +30,20 @@ struct Clip {
   int untagged_matrix = 0;  ///< as in `media::ReaderOptions`: that of its pair
 };
 
-/// A clip that is not trained on, and the validation clip that it is.
+/// The configuration keys whose clips are left out of training.
+inline constexpr const char* kValidationKey = "data.validation";
+inline constexpr const char* kTestSetsKey = "evaluation.datasets";
+
+/// A clip that is not trained on, and the validation or test clip that it is.
 struct HeldOutClip {
-  std::filesystem::path path, validation;
+  std::filesystem::path path;
+  std::filesystem::path twin;        ///< empty if only an earlier test set of the run had the clip
+  std::string key = kValidationKey;  ///< the configuration key that names `twin`
 };
+
+/// Returns the name under which a run remembers a clip of the dataset `source`. The name stays the
+/// same if the dataset is moved.
+std::string name_in_dataset(const std::filesystem::path& clip, const std::filesystem::path& source);
 
 /// A file that the index leaves out, and why.
 struct ClipProblem {
@@ -53,10 +64,11 @@ struct Finding {
     wrong_guess,
     copies,
     duplicates,
-    like_validation
+    like_validation,
+    like_test
   };
   Kind kind;
-  std::filesystem::path first, second;  ///< HQ and LQ, or a training and a validation clip
+  std::filesystem::path first, second;  ///< HQ and LQ, or a training and a held-out clip
 };
 
 /// One warning for each kind of finding, with a count, advice, and a few examples or `all`. `key`
@@ -89,6 +101,8 @@ struct IndexOptions {
   bool pairs = true;  ///< false: only the HQ clip of a pair
   std::filesystem::path validation = {};  ///< a dataset whose clips are left out
   DatasetOptions validation_options = {};
+  std::vector<std::filesystem::path> test_clips = {};  ///< are left out too
+  std::set<std::string> earlier_test_clips = {};       ///< likewise, by their `name_in_dataset`
   bool shared = false;  ///< whether readings also go through the user's cache
 };
 

@@ -83,6 +83,10 @@ void require_same_inputs(const fs::path& folder, const std::vector<InputIdentity
   if (records.size() > known) write_file(record_of(folder), json.dump(1) + "\n");
 }
 
+std::vector<std::string> recorded_inputs(const fs::path& folder) {
+  return read_json(record_of(folder)).value("inputs", std::vector<std::string>());
+}
+
 bool is_unmarked_pack(const fs::path& folder) {
   return !fs::exists(record_of(folder)) && holds_shards(folder);
 }

@@ -43,6 +43,9 @@ PackedClips recorded_clips(const std::filesystem::path& folder);
 void require_same_inputs(const std::filesystem::path& folder,
                          const std::vector<InputIdentity>& inputs, std::int64_t threads);
 
+/// Returns the `InputIdentity::record` of each of those files. Releases up to 0.7.0 recorded none.
+std::vector<std::string> recorded_inputs(const std::filesystem::path& folder);
+
 /// Whether the folder holds samples but no samples.json with their settings.
 bool is_unmarked_pack(const std::filesystem::path& folder);
 

@@ -156,6 +156,10 @@ std::vector<fs::path> packed_shards(const fs::path& folder) {
   return shards;
 }
 
+std::string clip_of_origin(const std::string& origin) {
+  return origin.substr(0, origin.rfind(" frame "));
+}
+
 std::set<fs::path> pack_folders(const fs::path& folder) {
   std::set<fs::path> folders;
   for (const fs::path& shard : packed_shards(folder)) folders.insert(shard.parent_path());
@@ -208,6 +212,9 @@ void PackedSource::add_shard(const fs::path& path) {
   const auto samples = checkpoint::below_prefix(tensors, "hq.");
   require_teacher(path, text("teacher"));
   for (const auto& [name, hq] : samples) {
+    if (options_.left_out.contains(path.parent_path() / clip_of_origin(text("origin." + name)))) {
+      continue;
+    }
     const auto lq = tensors.find("lq." + name);
     if (lq == tensors.end() || !is_pair(hq, lq->second, options_.scale)) {
       throw Error(ExitCode::unreadable_input,
@@ -241,8 +248,12 @@ TrainingSample PackedSource::sample(std::uint64_t uid) const {
             .narrow(3, corner.x * scale, options_.width / options_.scale * scale);
     return to_floats(orient(part, orientation));
   };
-  return {uid,          cut(entry.hq, options_.scale), cut(entry.lq, 1),
-          entry.origin, entry.degradation,             entry.has_direction};
+  return {uid,
+          cut(entry.hq, options_.scale),
+          cut(entry.lq, 1),
+          entry.origin,
+          entry.degradation,
+          entry.has_direction};
 }
 
 }  // namespace oasis::data

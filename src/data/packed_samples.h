@@ -46,4 +46,7 @@ std::vector<std::filesystem::path> packed_shards(const std::filesystem::path& fo
 /// The folders that hold those shards.
 std::set<std::filesystem::path> pack_folders(const std::filesystem::path& folder);
 
+/// Returns the file name of the clip in a `TrainingSample::origin`.
+std::string clip_of_origin(const std::string& origin);
+
 }  // namespace oasis::data

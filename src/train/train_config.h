@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -62,6 +63,9 @@ struct DataConfig : data::CropOptions {
   bool automatic_threads = false, automatic_ahead = false;  ///< `auto`; see `size_loader`
   bool packed = false;  ///< no key: whether `train` holds packed samples
   std::int64_t largest_frame = 0;  ///< no key: its pixels, once `train` has been indexed
+  /// No key: the test clips that the run leaves out of `train`; see `TrainingState::held_out`.
+  std::map<std::string, std::int64_t> held_out;
+  std::int64_t resumed_step = 0;  ///< no key: the steps that the run has already taken
 };
 
 /// What selects `best/`.

@@ -84,12 +84,4 @@ DegradationRecord legacy_degradation(std::string label, const std::string& confi
   return {label.substr(0, end), static_cast<std::uint32_t>(hash)};
 }
 
-std::vector<std::string> legacy_packed_clips(const checkpoint::SafetensorsFile& shard) {
-  std::vector<std::string> names;
-  for (const auto& [key, text] : shard.metadata()) {
-    if (key.starts_with("origin.")) names.push_back(text.substr(0, text.rfind(" frame ")));
-  }
-  return names;
-}
-
 }  // namespace oasis::train

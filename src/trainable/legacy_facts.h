@@ -38,8 +38,4 @@ std::string degradation_label(const DegradationRecord& degradation);
 /// is empty, the name is read from the run's configuration, `config_text`.
 DegradationRecord legacy_degradation(std::string label, const std::string& config_text);
 
-/// Returns the names of the source clips of the samples in a dataset shard, parsed from its
-/// metadata. This is for old packed datasets, which have no list of clips.
-std::vector<std::string> legacy_packed_clips(const checkpoint::SafetensorsFile& shard);
-
 }  // namespace oasis::train

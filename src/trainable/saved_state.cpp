@@ -142,6 +142,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                {"validation", state.validation.value_or(ValidationRecord())},
                {"config", state.config}};
   if (!state.adapter.empty()) json["adapter"] = state.adapter;
+  if (!state.held_out.empty()) json["held_out"] = state.held_out;
   if (state.composition) {
     json["extensions"] = state.composition->extensions;
     json["loss_values"] = state.composition->loss_values;
@@ -190,6 +191,7 @@ TrainingState read_state(const fs::path& folder) {
     state.config = json.at("config");
     state.precision = saved_precision(json);
     state.adapter = json.value("adapter", "");
+    state.held_out = json.value("held_out", state.held_out);
     state.layout = json.value("layout", "");
     state.reading = json.value("reading", 1);
     state.origin.start = json.value("start", "");

@@ -62,6 +62,9 @@ struct TrainingState {
   std::optional<RunComposition> composition = {};
   /// The name and settings of the model's adapter, if it has one; see `ModelRecipe::adapter`.
   std::string adapter = {};
+  /// The test clips that the run leaves out of training, by their `data::name_in_dataset`, each
+  /// with the number of steps that the run had taken before it did so.
+  std::map<std::string, std::int64_t> held_out = {};
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

@@ -113,7 +113,7 @@ TEST_F(ContentChecks, RedsTrainsWithoutReds4) {
   options_.dataset.exclude.clear();
   options_.validation = folder_ / "REDS4";
   EXPECT_THAT(trained("REDS"), rest);
-  EXPECT_EQ(below(index("REDS").held_out.at(1).validation), "REDS4/GT/011");
+  EXPECT_EQ(below(index("REDS").held_out.at(1).twin), "REDS4/GT/011");
 
   options_.dataset.check = ContentCheck::off;
   EXPECT_EQ(trained("REDS").size(), 4U);

@@ -197,9 +197,11 @@ TEST_F(RegisteredOperator, ItHasADirectionAndSoHasABlurThatPrefersAngles) {
       {"{op: blur, theta: {range: [-2, 2]}}", true},
       {"{op: blur, theta: {range: [0, 0]}, types: {iso: 1, sinc: 1, aniso: 0}}", false}};
   for (const auto& [op, expected] : cases) {
-    EXPECT_EQ(has_direction(pipeline_of(op + ", {op: resize_to_target}").options()), expected) << op;
+    EXPECT_EQ(has_direction(pipeline_of(op + ", {op: resize_to_target}").options()), expected)
+        << op;
   }
-  for (const auto& file : std::filesystem::directory_iterator(test::source_dir() + "/configs/degrade")) {
+  for (const auto& file :
+       std::filesystem::directory_iterator(test::source_dir() + "/configs/degrade")) {
     EXPECT_FALSE(has_direction(load_options(file))) << file;
   }
 }

@@ -31,6 +31,8 @@ struct PackedOptions {
 
   /// Folders whose samples all count as having a direction, even if their shards do not say so.
   std::set<std::filesystem::path> with_direction = {};
+  /// Clips whose samples are skipped, each as the folder of its shards and the clip's file name.
+  std::set<std::filesystem::path> left_out = {};
 };
 
 /// Reads training samples from the shards that `oasis-data pack` wrote to a folder and its

@@ -83,9 +83,10 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   const std::vector<std::string> warnings = all_warnings(thorough, index);
   for (const std::string& warning : warnings) log::warn("{}", warning);
   auto held_out = nlohmann::ordered_json::array();
-  for (const auto& [path, twin] : index.held_out) {
-    if (as_text) fmt::print("held out    {}  (validation has {})\n", path.string(), twin.string());
-    held_out.push_back({{"path", path.string()}, {"validation", twin.string()}});
+  for (const auto& [path, twin, key] : index.held_out) {
+    const char* section = key == data::kTestSetsKey ? "evaluation" : "validation";
+    if (as_text) fmt::print("held out    {}  ({} has {})\n", path.string(), section, twin.string());
+    held_out.push_back({{"path", path.string()}, {section, twin.string()}});
   }
   std::int64_t frames = 0, photos = 0, pairs = 0, deinterlaced = 0;
   for (const auto& clip : index.clips) {
@@ -142,7 +143,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
     std::string left_out;
     for (const auto& [kind, count] : counts) left_out += fmt::format(", {} {}", count, kind);
     if (!index.held_out.empty()) {
-      left_out += fmt::format(", {} held out for validation", index.held_out.size());
+      left_out += fmt::format(", {} held out for validation or evaluation", index.held_out.size());
     }
     if (!fitting.empty()) left_out += "; " + fitting;
     throw Error(ExitCode::usage,

@@ -12,6 +12,7 @@
 #include "oasis/core/log.h"
 #include "train/loader_plan.h"
 #include "train/loop/objective.h"
+#include "train/media/held_out_clips.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
@@ -62,6 +63,7 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
   nlohmann::json keys, start_changed;
   if (step == 0) record.config = config.text;
   if (record.config) keys = train::changed_settings(*record.config, config.text);
+  if (!checkpoints.empty() && config.evaluation) train::note_new_test_clips(config, keys);
   const auto start = record.start.value_or(train::ModelIdentity());
   const std::optional<bool> changed = step == 0 ? false : has_start_changed(config, start);
   if (changed) start_changed = *changed;

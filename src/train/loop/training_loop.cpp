@@ -89,6 +89,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
   state_.precision = config_.precision;
   state_.layout = to_string(config_.dataset({}).layout);
   state_.reading = static_cast<int>(config_.data.reading);
+  state_.held_out = config_.data.held_out;
   state_.degradation = {config_.degradation, config_.degradation_hash};
 }
 

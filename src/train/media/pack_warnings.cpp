@@ -5,10 +5,6 @@
 
 #include <set>
 
-#include "checkpoint/safetensors.h"
-#include "core/files/input_identity.h"
-#include "data/media/dataset.h"
-#include "data/media/exclusion.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
 #include "degrade/read_options.h"
@@ -33,41 +29,12 @@ bool is_same_degradation(const std::string& recorded, std::uint32_t hash) {
   return same;
 }
 
-void warn_of_packed_clips(const TrainConfig& config, const data::PackedClips& clips,
-                          const Warn& warn) {
-  data::PackedClips validation;
-  if (!config.data.validation.empty()) {
-    const auto options = config.dataset(config.data.validation_options);
-    for (const auto& clip : data::find_dataset(config.data.validation, options).clips) {
-      validation.emplace(clip.hq.path.filename(), total_bytes(clip.hq.path));
-      validation.emplace(clip.hq.path.filename(), 0);
-    }
-  }
-  data::Exclusion exclusion(config.data.train_options.exclude);
-  std::map<std::string, std::vector<std::string>> found;
-  for (const auto& [name, bytes] : clips) {
-    const std::filesystem::path path = name;
-    if (validation.contains({path.filename(), bytes})) found["data.validation"].push_back(name);
-    if (exclusion.covers({.path = path, .relative = name, .name = path.stem()})) {
-      found["data.exclude"].push_back(name);
-    }
-  }
-  for (const auto& [key, names] : found) {
-    warn(fmt::format(
-        "{} seems to have samples of {} of {}, such as {}, and they are trained on: "
-        "pack again with that key set",
-        config.data.train.string(), data::counted(std::ssize(names), "clip"), key, names.front()));
-  }
-}
-
 void warn_of_packed_frame_order(const TrainConfig& config,
-                                const std::map<std::filesystem::path, data::PackedClips>& packs,
-                                const Warn& warn) {
+                                const std::set<std::filesystem::path>& packs, const Warn& warn) {
   for (const auto& setting : frame_order_settings(config.data)) {
     const auto other = std::ranges::find_if(packs, [&](const auto& pack) {
       bool same = false;
-      failure_of(
-          [&] { same = data::recorded_setting(pack.first, setting.first) == setting.second; });
+      failure_of([&] { same = data::recorded_setting(pack, setting.first) == setting.second; });
       return !same;
     });
     if (other == packs.end()) {
@@ -77,7 +44,7 @@ void warn_of_packed_frame_order(const TrainConfig& config,
     warn(fmt::format(
         "{} has no effect on packed samples, and {} was packed without this value: pack the "
         "videos with this configuration, or train on them",
-        setting.first, other->first.string()));
+        setting.first, other->string()));
   }
 }
 
@@ -109,25 +76,13 @@ std::set<std::filesystem::path> packs_with_direction(const DataConfig& data) {
 
 void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn) {
   std::set<std::string> degradations;
-  std::map<std::filesystem::path, data::PackedClips> packs;
-  data::PackedClips clips;
-  for (const std::filesystem::path& shard : data::packed_shards(config.data.train)) {
-    const std::filesystem::path folder = shard.parent_path();
-    if (packs.try_emplace(folder).second) {
-      // If the pack's recorded settings are damaged, treat them as unknown: its samples are still
-      // usable.
-      std::string recorded;
-      failure_of([&] {
-        recorded = data::recorded_setting(folder, "degradation").value_or("");
-        packs[folder] = data::recorded_clips(folder);
-      });
-      degradations.insert(recorded);
-      clips.insert(packs[folder].begin(), packs[folder].end());
-    }
-    if (!packs[folder].empty()) continue;
-    for (const auto& name : legacy_packed_clips(checkpoint::read_safetensors(shard))) {
-      clips.emplace(name, 0);
-    }
+  const std::set<std::filesystem::path> packs = data::pack_folders(config.data.train);
+  for (const std::filesystem::path& folder : packs) {
+    // If the pack's recorded settings are damaged, treat them as unknown: its samples are still
+    // usable.
+    std::string recorded;
+    failure_of([&] { recorded = data::recorded_setting(folder, "degradation").value_or(""); });
+    degradations.insert(recorded);
   }
   if (degradations.size() == 1 && !degradations.contains("") &&
       !is_same_degradation(*degradations.begin(), degrade::values_hash(config.degradation))) {
@@ -137,7 +92,6 @@ void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const 
                     config.degradation, config.data.train.string()));
   }
   warn_of_packed_frame_order(config, packs, warn);
-  warn_of_packed_clips(config, clips, warn);
   const double visits =
       static_cast<double>(config.steps * config.global_batch) / static_cast<double>(count);
   if (visits <= 100) return;

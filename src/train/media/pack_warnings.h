@@ -19,8 +19,7 @@ data::PackSettings frame_order_settings(const DataConfig& data);
 std::set<std::filesystem::path> packs_with_direction(const DataConfig& data);
 
 /// Warns of problems with the `count` packed (already degraded) samples in `data.train`: they were
-/// packed with another degradation or frame order, they include validation or excluded clips, or
-/// the run would repeat each one too often.
+/// packed with another degradation or frame order, or the run would repeat each one too often.
 void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn);
 
 }  // namespace oasis::train

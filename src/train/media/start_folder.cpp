@@ -29,6 +29,7 @@
 #include "routing/routing_model.h"
 #include "train/extensions.h"
 #include "train/loader_plan.h"
+#include "train/media/held_out_clips.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
@@ -299,6 +300,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
       evaluation = std::make_shared<RunEvaluation>(config);
     }
     resume_layout(prepared);
+    resume_held_out(prepared);
     prepared.degradation_hash = check_degradation(config, warn);
     source = source_of(prepared, extensions, warn);
   });

@@ -14,10 +14,10 @@
 #include "config/degradation_file.h"
 #include "core/files/input_identity.h"
 #include "core/files/output_claim.h"
+#include "core/files/utf8_name.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/progress.h"
-#include "core/short_list.h"
 #include "core/threads.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
@@ -33,6 +33,8 @@
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
 #include "train/loader_plan.h"
+#include "train/media/held_out_clips.h"
+#include "train/media/held_out_packs.h"
 #include "train/media/pack_warnings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
@@ -68,27 +70,9 @@ data::IndexOptions training_indexing(const TrainConfig& config) {
   return options;
 }
 
-void log_held_out(const TrainConfig& config, const data::ClipIndex& index, const Warn& warn) {
-  if (index.held_out.empty()) return;
-  std::vector<std::string> names;
-  for (const auto& [path, twin] : index.held_out) {
-    names.push_back(path.string() + (twin == path ? "" : fmt::format(" (as {})", twin.string())));
-  }
-  const std::string text = fmt::format("left out of training, since data.validation has them: {}",
-                                       short_list(names, 10));
-  if (index.clips.empty() && index.problems.empty()) {
-    throw Error(
-        ExitCode::usage,
-        fmt::format(
-            "{}: all clips are {}. Validate on other footage, or set data.check_content=false",
-            config.data.train.string(), text));
-  }
-  warn(fmt::format("{} {}", data::counted(std::ssize(index.held_out), "clip"), text));
-}
-
 void log_index(const TrainConfig& config, const data::ClipIndex& index, const Warn& warn) {
   report_warnings(index, warn, "data.train", config.data.train_options.exclude);
-  log_held_out(config, index, warn);
+  report_held_out(config, index.held_out, index.clips.empty() && index.problems.empty(), warn);
   constexpr std::size_t shown = 10;
   for (std::size_t i = 0; i < std::min(shown, index.problems.size()); ++i) {
     const auto& problem = index.problems[i];
@@ -162,7 +146,8 @@ void record_sources(const std::filesystem::path& folder, const TrainConfig& conf
   data::PackedClips sampled;
   for (std::size_t n = 0; n < std::min(samples, clips.size()); ++n) {
     const data::Clip& clip = clips[data::clip_of_sample(n, clips.size(), config.seed)];
-    sampled.emplace(clip.path, total_bytes(clip.path));
+    sampled.emplace(clip.path.parent_path() / utf8_name(clip.path.filename()),
+                    total_bytes(clip.path));
     inputs.emplace_back(clip.path, media::is_image_file);
     if (clip.lq) inputs.emplace_back(clip.lq->path, media::is_image_file);
   }
@@ -219,8 +204,17 @@ std::shared_ptr<const data::SampleSource> as_learnt(
 
 data::ClipIndex index_training_set(const TrainConfig& config) {
   std::filesystem::create_directories(config.output);
-  return data::index_clips(config.data.train, training_indexing(config),
+  return data::index_clips(config.data.train, with_test_clips(training_indexing(config), config),
                            config.output / "index.json");
+}
+
+std::vector<data::HeldOutClip> find_held_out(const TrainConfig& config) {
+  if (!data::packed_shards(config.data.train).empty()) {
+    return hold_out_of_packs(config, [](const std::string&) {}).clips;
+  }
+  return data::read_checked_dataset(config.data.train,
+                                    with_test_clips(training_indexing(config), config), {})
+      .held_out;
 }
 
 std::string fitting_settings(const data::ClipIndex& index) {
@@ -339,10 +333,14 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
                                                                       const Warn& warn) {
   const DataConfig& data = config.data;
   if (!data::packed_shards(data.train).empty()) {
-    auto packed = std::make_shared<data::PackedSource>(
-        data.train, data::PackedOptions{data.frames, data.width, data.height, data.flip, data.turn,
-                                        config.seed, config.teacher, config.scale,
-                                        packs_with_direction(data)});
+    data::PackedOptions options{data.frames,    data.width,   data.height,
+                                data.flip,      data.turn,    config.seed,
+                                config.teacher, config.scale, packs_with_direction(data)};
+    const HeldOutOfPacks held_out = hold_out_of_packs(config, warn);
+    report_held_out(config, held_out.clips, held_out.is_all, warn);
+    remember_test_clips(config, held_out.clips, warn);
+    for (const data::HeldOutClip& clip : held_out.clips) options.left_out.insert(clip.path);
+    auto packed = std::make_shared<data::PackedSource>(data.train, options);
     log::info("{} packed samples", packed->epoch_size());
     warn_of_packed_samples(config, packed->epoch_size(), warn);
     return as_learnt(std::move(packed), config);
@@ -351,6 +349,7 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
   auto pipeline = make_pipeline(config);
   data::ClipIndex index = index_training_set(config);
   log_index(config, index, warn);
+  remember_test_clips(config, index.held_out, warn);
   if (!index.clips.empty()) warn_of_unused_frame_order(data, index, warn);
   for (const data::Clip& clip : index.clips) {
     config.data.largest_frame =

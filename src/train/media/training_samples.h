@@ -26,8 +26,11 @@ struct Teacher {
   catalogue::SettingsHash settings = {};
 };
 
-/// The index of `data.train` without the validation clips, kept in `<output>/index.json`.
+/// The index of `data.train` without the validation and test clips, kept in `<output>/index.json`.
 data::ClipIndex index_training_set(const TrainConfig& config);
+
+/// Returns the clips that `make_source` would leave out, without indexing `data.train`.
+std::vector<data::HeldOutClip> find_held_out(const TrainConfig& config);
 
 /// Which settings would fit the clips that are too short or too small; empty if there are none.
 std::string fitting_settings(const data::ClipIndex& index);
@@ -65,8 +68,8 @@ std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn);
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,
                                                       const Warn& warn = log_warning);
 
-/// Like `make_source`, but also notes the dataset's largest frame in `config`, and fits
-/// `data.threads: auto` to it.
+/// Like `make_source`, but also notes the dataset's largest frame and held-out test clips in
+/// `config`, and fits `data.threads: auto` to that frame.
 std::shared_ptr<const data::SampleSource> make_source_and_size_loader(
     TrainConfig& config, const Warn& warn = log_warning);
 

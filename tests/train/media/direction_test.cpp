@@ -25,9 +25,10 @@ class Direction : public test::FolderTest {
                "    - {op: blur, kernel_size: [21], types: {aniso: 1}, sigma_x: {range: [8, 8]},\n"
                "       sigma_y: {range: [0.2, 0.2]}, theta: {range: [0, 0]}}\n"
                "    - {op: resize_to_target}\n");
-    write_file("c.yaml",
-               "network: {layers: 1}\nloss: {lpips: off, warp: off}\ntrain: {steps: 1}\n"
-               "data: {frames: 2, width: 64, height: 64, extra_frames: 1, shrink: 0, turn: true}\n");
+    write_file(
+        "c.yaml",
+        "network: {layers: 1}\nloss: {lpips: off, warp: off}\ntrain: {steps: 1}\n"
+        "data: {frames: 2, width: 64, height: 64, extra_frames: 1, shrink: 0, turn: true}\n");
   }
 
   TrainConfig load(const std::string& data, const std::string& setting = "seed=0") const {

@@ -50,26 +50,6 @@ bool is_packed(ClipRefs pair, std::map<fs::path, std::set<std::string>>& sets) {
   return sets[set].contains(utf8_name(name));
 }
 
-void hold_out(Dataset& training, const std::vector<Twin>& twins, Reading reading) {
-  const auto same_files = std::ranges::count(twins, Twin::Evidence::same_file, &Twin::evidence);
-  if (same_files > 0 && same_files == std::ssize(twins)) {
-    training.warnings.emplace_back(
-        "data.validation names the training clips, so its scores say nothing about unseen video");
-    return;
-  }
-  std::vector<DatasetClip> kept;
-  for (std::size_t i = 0; i < twins.size(); ++i) {
-    const auto [twin, evidence] = twins[i];
-    const fs::path& path = training.clips[i].hq.path;
-    const bool acts = evidence != Twin::Evidence::likeness || reading == Reading::by_likeness;
-    if (twin == nullptr || !acts) kept.push_back(training.clips[i]);
-    if (twin == nullptr || (i > 0 && training.clips[i - 1].hq.path == path)) continue;
-    if (acts) training.held_out.push_back({path, twin->path});
-    if (!acts) training.findings.push_back({Finding::Kind::like_validation, path, twin->path});
-  }
-  training.clips = std::move(kept);
-}
-
 /// Throws if a list has no usable line, because none of its second fields is a path.
 void refuse_captions(const fs::path& list, const std::vector<DatasetClip>& clips) {
   const FoundClip* example = nullptr;
@@ -136,19 +116,14 @@ void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signat
 
 Dataset read_checked_dataset(const fs::path& source, const IndexOptions& options,
                              const fs::path& cache_folder) {
-  Signatures signatures(cache_folder / "signatures.cache", options.threads, options.shared);
+  Signatures signatures(cache_folder.empty() ? fs::path() : cache_folder / "signatures.cache",
+                        options.threads, options.shared);
   const ContentCheck check = options.dataset.content_check();
   Dataset dataset = find_dataset(source, options.dataset, signatures);
   const fs::path& list = options.dataset.list;
   if (options.pairs) refuse_captions(list.empty() ? source : list, dataset.clips);
   dataset.sampled = is_sampled(dataset.clips.size(), check);
-  if (!options.validation.empty() && options.dataset.reading != Reading::by_names) {
-    const Dataset validation =
-        find_dataset(options.validation, options.validation_options, signatures);
-    dataset.sampled |= is_sampled(validation.clips.size(), check);
-    const auto twins = find_twins(dataset, validation, options.dataset, signatures);
-    hold_out(dataset, twins, options.dataset.reading);
-  }
+  hold_out(dataset, source, options, signatures);
   if (options.pairs) check_stated_pairs(dataset, check, signatures);
   if (options.dataset.layout == Layout::files) return dataset;  // every file is ground truth
   const std::vector<Finding> copies = find_sibling_copies(dataset.clips, check, signatures);

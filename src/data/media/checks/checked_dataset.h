@@ -15,8 +15,8 @@ namespace oasis::data {
 /// pairs get a `DatasetClip::mismatch` instead.
 void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signatures);
 
-/// Calls `find_dataset`, removes the clips that are certainly in the validation set too, and adds
-/// the findings of all checks. Signatures are cached in `cache_folder`.
+/// Calls `find_dataset`, removes the clips that are certainly validation or test clips too, and
+/// adds the findings of all checks. Signatures are cached in `cache_folder`, unless that is empty.
 Dataset read_checked_dataset(const std::filesystem::path& source, const IndexOptions& options,
                              const std::filesystem::path& cache_folder);
 

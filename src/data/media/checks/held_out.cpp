@@ -1,5 +1,6 @@
 #include "data/media/checks/held_out.h"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -24,6 +25,13 @@ namespace {
 
 namespace fs = std::filesystem;
 using HqClips = std::vector<const FoundClip*>;
+
+/// The validation or test clip that a training clip is identical or similar to.
+struct Twin {
+  enum class Evidence : std::uint8_t { likeness, same_bytes, same_file };
+  const FoundClip* clip = nullptr;  ///< null if there is no such clip
+  Evidence evidence = Evidence::likeness;
+};
 
 /// Returns the clip's device and inode, which are the same for all links to a file.
 std::optional<std::pair<dev_t, ino_t>> identity_of(const FoundClip& clip) {
@@ -220,11 +228,73 @@ class LeakSearch {
   std::vector<Twin> twins_;
 };
 
+/// One training clip's relation to the validation and test clips.
+struct Overlap {
+  std::optional<HeldOutClip> held_out;
+  std::optional<Finding> likeness;
+};
+
+/// Adds to `overlaps` what the clips of `training` have in common with `held`, the set of `key`.
+void find_overlaps(Dataset& training, const Dataset& held, const std::string& key,
+                   const DatasetOptions& options, Signatures& signatures,
+                   std::vector<Overlap>& overlaps) {
+  training.sampled |= is_sampled(held.clips.size(), options.content_check());
+  const std::vector<Twin> twins = LeakSearch(training, held, signatures).run(options);
+  const auto same_files = std::ranges::count(twins, Twin::Evidence::same_file, &Twin::evidence);
+  if (same_files > 0 && same_files == std::ssize(twins)) {
+    training.warnings.push_back(names_training_clips(key));
+    return;
+  }
+  const auto alike =
+      key == kTestSetsKey ? Finding::Kind::like_test : Finding::Kind::like_validation;
+  for (std::size_t i = 0; i < twins.size(); ++i) {
+    const auto [twin, evidence] = twins[i];
+    if (twin == nullptr) continue;
+    const fs::path& path = training.clips[i].hq.path;
+    if (evidence != Twin::Evidence::likeness || options.reading == Reading::by_likeness) {
+      overlaps[i].held_out = {path, twin->path, key};
+    } else {
+      overlaps[i].likeness = {alike, path, twin->path};
+    }
+  }
+}
+
 }  // namespace
 
-std::vector<Twin> find_twins(const Dataset& training, const Dataset& validation,
-                             const DatasetOptions& options, Signatures& signatures) {
-  return LeakSearch(training, validation, signatures).run(options);
+std::string names_training_clips(const std::string& key) {
+  return fmt::format("{} names the training clips, so its scores say nothing about unseen video",
+                     key);
+}
+
+void hold_out(Dataset& training, const fs::path& source, const IndexOptions& options,
+              Signatures& signatures) {
+  std::vector<Overlap> overlaps(training.clips.size());
+  if (!options.validation.empty() && options.dataset.reading != Reading::by_names) {
+    find_overlaps(training,
+                  find_dataset(options.validation, options.validation_options, signatures),
+                  kValidationKey, options.dataset, signatures, overlaps);
+  }
+  if (!options.test_clips.empty()) {
+    Dataset tests;
+    for (const fs::path& clip : options.test_clips) tests.clips.push_back({clip_at(clip, {})});
+    // Test clips are held out by today's rules, whichever `Reading` the run has.
+    find_overlaps(training, tests, kTestSetsKey, {.check = options.dataset.check}, signatures,
+                  overlaps);
+  }
+  std::vector<DatasetClip> kept;
+  for (std::size_t i = 0; i < overlaps.size(); ++i) {
+    auto& [held_out, likeness] = overlaps[i];
+    const fs::path& path = training.clips[i].hq.path;
+    if (!held_out && !options.earlier_test_clips.empty() &&
+        options.earlier_test_clips.contains(name_in_dataset(path, source))) {
+      held_out = {path, {}, kTestSetsKey};
+    }
+    if (!held_out) kept.push_back(training.clips[i]);
+    if (i > 0 && training.clips[i - 1].hq.path == path) continue;
+    if (held_out) training.held_out.push_back(*held_out);
+    if (!held_out && likeness) training.findings.push_back(*likeness);
+  }
+  training.clips = std::move(kept);
 }
 
 }  // namespace oasis::data

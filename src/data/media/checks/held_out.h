@@ -1,19 +1,23 @@
 #pragma once
 
+#include <filesystem>
+#include <string>
+
 #include "data/media/dataset.h"
 
 namespace oasis::data {
 
-/// The validation clip that a training clip is identical or similar to.
-struct Twin {
-  enum class Evidence : std::uint8_t { likeness, same_bytes, same_file };
-  const FoundClip* clip = nullptr;  ///< null if there is no such clip
-  Evidence evidence = Evidence::likeness;
-};
+/// Moves the clips of `training` that are validation or test clips of `options`, or exact copies of
+/// them, to `training.held_out`. Clips that only look alike get a finding. If a set names every
+/// training file itself, as in a quick trial, it holds out nothing and adds a warning. `source` is
+/// the path of `training`.
+///
+/// Even if only a sample of the clips is compared, clips with equal names and byte-for-byte copies
+/// are checked.
+void hold_out(Dataset& training, const std::filesystem::path& source, const IndexOptions& options,
+              Signatures& signatures);
 
-/// Returns one `Twin` for each training clip. Even if only a sample of the clips is compared, clips
-/// with equal names and byte-for-byte copies are checked.
-std::vector<Twin> find_twins(const Dataset& training, const Dataset& validation,
-                             const DatasetOptions& options, Signatures& signatures);
+/// Returns the warning that the set of the configuration `key` consists of all training clips.
+std::string names_training_clips(const std::string& key);
 
 }  // namespace oasis::data

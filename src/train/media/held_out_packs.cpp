@@ -1,0 +1,157 @@
+#include "train/media/held_out_packs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "checkpoint/safetensors.h"
+#include "core/files/input_identity.h"
+#include "core/short_list.h"
+#include "data/media/checks/held_out.h"
+#include "data/media/exclusion.h"
+#include "data/pack_record.h"
+#include "data/packed_samples.h"
+#include "media/file_kind.h"
+#include "oasis/core/error.h"
+#include "train/media/held_out_clips.h"
+#include "train/run/failure_of.h"
+
+namespace oasis::train {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A clip from which packed samples were cut.
+struct PackedClip {
+  fs::path pack, source;
+  std::uintmax_t bytes = 0;  ///< 0 if only the file name is known
+  std::optional<data::HeldOutClip> held_out = {};
+
+  fs::path name() const { return pack / source.filename(); }
+};
+
+struct PackSources {
+  std::vector<PackedClip> clips;
+  std::map<fs::path, std::set<std::string>> hashes;  ///< of each pack's clips, if it records them
+};
+
+PackSources read_pack_sources(const fs::path& dataset) {
+  PackSources sources;
+  std::map<fs::path, data::PackedClips> packs;
+  std::set<fs::path> unrecorded;
+  for (const fs::path& path : data::packed_shards(dataset)) {
+    const fs::path pack = path.parent_path();
+    if (packs.try_emplace(pack).second) {
+      failure_of([&] {
+        packs[pack] = data::recorded_clips(pack);
+        for (const std::string& record : data::recorded_inputs(pack)) {
+          sources.hashes[pack].insert(record.substr(record.find('/') + 1));
+        }
+      });
+      if (packs[pack].empty()) unrecorded.insert(pack);
+    }
+    if (!unrecorded.contains(pack)) continue;
+    const checkpoint::SafetensorsFile shard = checkpoint::read_safetensors(path);
+    for (const auto& [key, text] : shard.metadata()) {
+      if (key.starts_with("origin.")) packs[pack].emplace(data::clip_of_origin(text), 0);
+    }
+  }
+  for (const auto& [pack, clips] : packs) {
+    for (const auto& [path, bytes] : clips) sources.clips.push_back({pack, path, bytes});
+  }
+  return sources;
+}
+
+/// Whether `held`, which has as many bytes as `clip`, is that clip or an exact copy of it.
+bool is_same_clip(const PackSources& sources, const PackedClip& clip, const InputIdentity& held) {
+  if (std::error_code error; fs::exists(clip.source, error)) {
+    return fs::equivalent(clip.source, held.path(), error) ||
+           InputIdentity(clip.source, media::is_image_file).content() == held.content();
+  }
+  const auto hashes = sources.hashes.find(clip.pack);
+  return hashes != sources.hashes.end() ? hashes->second.contains(held.content())
+                                        : clip.source.filename() == held.path().filename();
+}
+
+/// Marks the packed clips that are among `held`, the clips of the configuration `key`.
+void hold_out_set(PackSources& sources, const std::vector<fs::path>& held, const std::string& key,
+                  const Warn& warn) {
+  std::multimap<std::uintmax_t, InputIdentity> by_size;
+  std::set<fs::path> names;
+  for (const fs::path& path : held) {
+    by_size.emplace(total_bytes(path), InputIdentity(path, media::is_image_file));
+    names.insert(path.filename());
+  }
+  std::map<PackedClip*, fs::path> twins;
+  std::vector<std::string> namesakes;
+  for (PackedClip& clip : sources.clips) {
+    if (clip.bytes == 0) {
+      if (names.contains(clip.source.filename())) namesakes.push_back(clip.name());
+      continue;
+    }
+    const auto [first, end] = by_size.equal_range(clip.bytes);
+    const auto twin = std::find_if(
+        first, end, [&](const auto& each) { return is_same_clip(sources, clip, each.second); });
+    if (twin != end) twins[&clip] = twin->second.path();
+  }
+  if (!namesakes.empty()) {
+    warn(
+        fmt::format("packed clips are named like those of {}, but their pack does not record their "
+                    "content: {}. "
+                    "If they are the same clips, pack the videos again with that key set",
+                    key, short_list(namesakes, 3)));
+  }
+  if (!twins.empty() && twins.size() == sources.clips.size()) {
+    warn(data::names_training_clips(key));
+    return;
+  }
+  for (const auto& [clip, twin] : twins) clip->held_out = {clip->name(), twin, key};
+}
+
+}  // namespace
+
+HeldOutOfPacks hold_out_of_packs(const TrainConfig& config, const Warn& warn) {
+  const DataConfig& data = config.data;
+  PackSources sources = read_pack_sources(data.train);
+  data::Exclusion exclusion(data.train_options.exclude);
+  for (PackedClip& clip : sources.clips) {
+    const fs::path& path = clip.source;
+    if (exclusion.covers({.path = path, .relative = path, .name = path.stem()})) {
+      clip.held_out = {clip.name(), path, "data.exclude"};
+    } else if (data.held_out.contains(data::name_in_dataset(clip.name(), data.train))) {
+      clip.held_out = {clip.name(), {}, data::kTestSetsKey};
+    }
+  }
+  std::vector<fs::path> validation;
+  if (!data.validation.empty()) {
+    const auto found = data::find_dataset(data.validation, config.dataset(data.validation_options));
+    for (const data::DatasetClip& clip : found.clips) validation.push_back(clip.hq.path);
+  }
+  hold_out_set(sources, validation, data::kValidationKey, warn);
+  hold_out_set(sources, with_test_clips({}, config).test_clips, data::kTestSetsKey, warn);
+
+  std::map<fs::path, fs::path> kept;
+  for (const PackedClip& clip : sources.clips) {
+    if (!clip.held_out) kept[clip.name()] = clip.source;
+  }
+  HeldOutOfPacks result{.clips = {}, .is_all = kept.empty()};
+  for (const PackedClip& clip : sources.clips) {
+    if (!clip.held_out) continue;
+    result.clips.push_back(*clip.held_out);
+    if (!kept.contains(clip.name())) continue;
+    throw Error(
+        ExitCode::usage,
+        fmt::format("{} has samples of {}, which {} leaves out of training, but they cannot "
+                    "be told from those of {}: pack the videos with this configuration into "
+                    "a new folder, and set data.train to it",
+                    clip.pack.string(), clip.source.string(), clip.held_out->key,
+                    kept[clip.name()].string()));
+  }
+  return result;
+}
+
+}  // namespace oasis::train
