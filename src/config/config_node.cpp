@@ -5,6 +5,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 #include <system_error>
 
@@ -35,9 +36,32 @@ bool decode_value(const YamlValue& value, T& result) {
   return value.kind == YamlKind::scalar && YAML::convert<T>::decode(YAML::Node(value.text), result);
 }
 
+/// Also accepts a whole number with an exponent, such as 3e5.
+bool decode_value(const YamlValue& value, std::int64_t& result) {
+  if (decode_value<std::int64_t>(value, result)) return true;
+  long double number = 0;
+  if (value.text.find_first_of("eE") == std::string::npos || !decode_value(value, number) ||
+      number != std::floor(number) || std::abs(number) >= 0x1p63L) {
+    return false;
+  }
+  result = static_cast<std::int64_t>(number);
+  return true;
+}
+
+/// Throws if `item` is the rest of a number that a comma has split, as 000 is in [50,000].
+void refuse_digit_group(const YamlValue& item) {
+  const std::string digits = item.text.substr(0, item.text.find_first_not_of("0123456789"));
+  if (digits.size() != 3 || digits.front() != '0') return;
+  item.origin.fail(fmt::format(
+      "the list has the item {}, because a comma separates items: write numbers without a "
+      "thousands separator or leading zeros",
+      item.text));
+}
+
 template <typename T>
 bool decode_value(const YamlValue& value, std::vector<T>& result) {
   for (const YamlPointer& item : value.items) {
+    if (std::is_arithmetic_v<T> && !result.empty()) refuse_digit_group(*item);
     T decoded{};
     if (!decode_value(*item, decoded)) return false;
     result.push_back(decoded);

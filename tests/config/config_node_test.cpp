@@ -26,6 +26,23 @@ TEST(ConfigNode, ReadsTypedValues) {
   EXPECT_NO_THROW(node.reject_unknown());
 }
 
+TEST(ConfigNode, AnIntegerMayHaveAnExponent) {
+  EXPECT_EQ(ConfigNode::parse("a: [3e5, !!float 5e3, 1.1E+3, -2e0, 0x1e]", "x.yaml").integers("a"),
+            (std::vector<std::int64_t>{300'000, 5000, 1100, -2, 30}));
+  for (const std::string text : {"15e-1", "1e19", "1e99999", "1e", ".inf", "true"}) {
+    EXPECT_EQ(message_of([&] { ConfigNode::parse("a: " + text, "x.yaml").integer("a"); }),
+              "x.yaml:1: 'a' should be an integer");
+  }
+}
+
+TEST(ConfigNode, AThousandsSeparatorInAListIsRefused) {
+  const auto node = ConfigNode::parse("a: [50,000]\nb: [1,050.5]\nc: [0,100,0.5,0]\n", "x.yaml");
+  EXPECT_NE(message_of([&] { node.integers("a"); }).find("thousands separator"), std::string::npos);
+  EXPECT_NE(message_of([&] { node.numbers("b"); }).find("x.yaml:2"), std::string::npos);
+  EXPECT_EQ(node.numbers("c"), (std::vector<double>{0, 100, 0.5, 0}));
+  EXPECT_EQ(node.texts("a").back(), "000");
+}
+
 TEST(ConfigNode, NamesFileLineAndNearestKey) {
   const auto node = ConfigNode::parse("steps: 1\nsave_evry: 2\n", "train.yaml");
   node.integer("steps");
