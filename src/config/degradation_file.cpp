@@ -64,4 +64,10 @@ std::string find_degradation(const std::string& name, const fs::path& configurat
                           fmt::join(names, ", ")));
 }
 
+std::string degradation_settings(const std::string& name) {
+  const bool is_stage = name == "stage1" || name == "stage2";
+  const fs::path file = is_stage ? find_shipped_config("degrade/" + name) : fs::path(name);
+  return name == "bicubic" || file.empty() ? "" : load_degradation(file).dump();
+}
+
 }  // namespace oasis::config

@@ -19,4 +19,8 @@ inline ConfigNode load_degradation(const std::filesystem::path& file) {
   return ConfigNode::load(file, {}, "degrade");
 }
 
+/// Returns the YAML text of the degradation that `find_degradation` has named, with its bases
+/// merged in. It is empty for "bicubic", and for a stage whose bundled file is not installed.
+std::string degradation_settings(const std::string& name);
+
 }  // namespace oasis::config

@@ -204,6 +204,7 @@ struct TrainConfig : ModelRecipe {
   DataConfig data;
   std::string degradation = "stage1";  ///< makes LQ clips: also "stage2", "bicubic" or a file
   std::uint32_t degradation_hash = 0;  ///< the result of `check_degradation`
+  std::string degradation_settings;    ///< the result of `config::degradation_settings`
   LossConfig loss;
   AdamWOptions optimizer;
   std::optional<DistilConfig> distil;  ///< none: the decoder learns in the whole model

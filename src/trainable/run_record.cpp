@@ -33,6 +33,7 @@ nlohmann::json record_json(const RunRecord& record) {
   nlohmann::json json = {{"format", 1}, {"result", result_json(record.result)}};
   if (record.ended_step) json["ended_step"] = *record.ended_step;
   if (record.config) json["config"] = *record.config;
+  if (!record.degradation.empty()) json["degradation_settings"] = record.degradation;
   if (record.start) json["start"] = *record.start;
   if (!record.written.empty()) json["written"] = record.written;
   if (!record.paper.empty()) json["paper"] = record.paper;
@@ -48,6 +49,7 @@ RunRecord read_run_record(const std::filesystem::path& output) {
     nlohmann::json json = read_json(output / "run.json");
     if (json["ended_step"].is_number()) record.ended_step = json["ended_step"].get<std::int64_t>();
     if (json["config"].is_string()) record.config = json["config"].get<std::string>();
+    if (json["degradation_settings"].is_string()) record.degradation = json["degradation_settings"];
     if (json["start"].is_object()) record.start = json["start"].get<ModelIdentity>();
     if (json["written"].is_object()) json["written"].get_to(record.written);
     if (json["paper"].is_object()) json["paper"].get_to(record.paper);

@@ -141,6 +141,8 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                {"degradation_hash", state.degradation.values_hash},
                {"validation", state.validation.value_or(ValidationRecord())},
                {"config", state.config}};
+  if (!state.degradation_settings.empty())
+    json["degradation_settings"] = state.degradation_settings;
   if (!state.adapter.empty()) json["adapter"] = state.adapter;
   if (!state.held_out.empty()) json["held_out"] = state.held_out;
   if (state.composition) {
@@ -192,6 +194,7 @@ TrainingState read_state(const fs::path& folder) {
     state.precision = saved_precision(json);
     state.adapter = json.value("adapter", "");
     state.held_out = json.value("held_out", state.held_out);
+    state.degradation_settings = json.value("degradation_settings", "");
     state.layout = json.value("layout", "");
     state.reading = json.value("reading", 1);
     state.origin.start = json.value("start", "");

@@ -56,6 +56,8 @@ struct TrainingState {
   /// so that their earlier outputs still match.
   bool known_by_checksums = true;
   DegradationRecord degradation = {};
+  /// The degradation's YAML file with its bases merged in, or empty if the run applies none.
+  std::string degradation_settings = {};
   /// The validation scores. Missing in checkpoints of releases up to 0.6.0.
   std::optional<ValidationRecord> validation = {};
   /// The trained parameters and custom extensions. Missing in checkpoints of releases up to 0.8.0.

@@ -9,6 +9,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
+#include "config/degradation_file.h"
 #include "core/files/bundled_models.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
@@ -302,6 +303,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
     resume_layout(prepared);
     resume_held_out(prepared);
     prepared.degradation_hash = check_degradation(config, warn);
+    prepared.degradation_settings = config::degradation_settings(config.degradation);
     source = source_of(prepared, extensions, warn);
   });
   prepared.data.packed = !data::packed_shards(config.data.train).empty();
