@@ -104,4 +104,18 @@ void apply_override(YamlValue& root, const std::string& assignment) {
   *node = *value;  // Assign in place, so that aliases of the old value see the new one.
 }
 
+std::string with_override(const std::string& text, const std::string& assignment) {
+  const YamlPointer root = parse_yaml(text, {std::make_shared<const std::string>("settings"), 1});
+  apply_override(*root, assignment);
+  return dump_yaml(*root);
+}
+
+bool sets_key(const std::vector<std::string>& overrides, const std::string& section,
+              const std::string& key) {
+  YamlValue root;
+  for (const std::string& assignment : overrides) apply_override(root, assignment);
+  const YamlEntry* found = root.mapping.find(section);
+  return found != nullptr && found->value->mapping.find(key) != nullptr;
+}
+
 }  // namespace oasis::config

@@ -13,6 +13,7 @@
 #include "cli/train/closing_advice.h"
 #include "cli/train/data_commands.h"
 #include "cli/train/run_plan.h"
+#include "config/yaml_merge.h"
 #include "convert/download_weights.h"
 #include "convert/wan.h"
 #include "core/duration.h"
@@ -45,6 +46,7 @@
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
 #include "train/run/own_start.h"
+#include "train/run/resume_check.h"
 #include "train/run/run_results.h"
 #include "train/start_model.h"
 
@@ -252,9 +254,7 @@ void refuse_endless_run(const train::TrainConfig& config) {
 /// Warns if `--set` changes AdamW's learning rate but not Muon's, which most parameters follow.
 void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfig& config) {
   const auto is_set = [&options](const char* key) {
-    return std::ranges::any_of(options.overrides, [key](const std::string& text) {
-      return text.starts_with("optimizer") && text.find(key) != std::string::npos;
-    });
+    return config::sets_key(options.overrides, "optimizer", key);
   };
   const double muon = config.optimizer.muon_rate;
   if (muon == 0 || is_set("muon") || !(is_set("lr") || is_set("rate"))) return;
@@ -409,11 +409,12 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                 "this program has its own samples: omit --check-data, --preview and --degrade-to");
   }
   if (!makes_data) convert_wan_start(*options, extensions);
-  const train::TrainConfig config =
+  train::TrainConfig config =
       train::load_train_config(options->config, options->overrides,
                                makes_data ? train::ConfigUse::data : train::ConfigUse::training,
                                train::supplied_by(extensions));
   if (options->plan) {
+    train::keep_stored_checkpoints(config, options->overrides, /*reports=*/true);
     auto plan = plan_run(config, parse_device(options->device), options->processes, extensions);
     if (options->list_data) plan["data"] = train::describe_used_data(config);
     if (options->json.wanted) write_json(train::json_line(plan), options->json.file);
@@ -452,6 +453,9 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                                           options->ridge, parse_device(options->device));
     print_fit(original, options->ridge, fit, options->json);
     return 0;
+  }
+  if (!options->resume.empty()) {
+    train::keep_stored_checkpoints(config, options->overrides, /*reports=*/placement.rank == 0);
   }
   return train_as_rank(*options, config, placement, extensions);
 }

@@ -371,11 +371,12 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
 
 Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::string>& overrides,
                  const std::string& device, const Extensions& extensions) {
-  const TrainConfig settings =
+  TrainConfig settings =
       load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
   session_ = std::make_unique<RunSession>(settings);
   session_->ranks.run([&] {
     refuse_output_among_data(settings);
+    keep_stored_checkpoints(settings, overrides, /*reports=*/session_->placement.rank == 0);
     if (session_->placement.rank == 0) {
       session_->lock.emplace(settings.output);
       refuse_foreign_folders(settings);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "catalogue/saved_runs.h"
+#include "config/yaml_merge.h"
 #include "core/files/home_path.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/model_description.h"
@@ -184,21 +185,6 @@ nlohmann::json has_data_moved(const std::string& key, const KeyValues& before,
   return keeps_place ? nlohmann::json() : nlohmann::json(false);
 }
 
-/// Warns if `train.keep_last` is lower than `before`, and this run will delete stored checkpoints.
-void warn_of_lower_keep_last(const TrainConfig& config, std::int64_t before, std::int64_t step) {
-  if (config.keep_last >= before || step >= config.steps) return;
-  const std::vector<std::int64_t> stored = CheckpointFolder(config.output).steps();
-  const std::int64_t saves = (config.steps - 1) / config.save_every - step / config.save_every + 1;
-  const std::int64_t count = std::ssize(stored);
-  const std::int64_t lost = std::min(count, count + saves - config.keep_last);
-  if (lost <= 0) return;
-  log::warn(
-      "train.keep_last was {} and is now {}, so training will delete up to {} of the {} "
-      "checkpoints in {}, oldest first. To keep them, copy them elsewhere before the next save; "
-      "Ctrl-C saves too",
-      before, config.keep_last, lost, count, (config.output / "checkpoints").string());
-}
-
 }  // namespace
 
 nlohmann::json changed_settings(const std::string& before, const std::string& now,
@@ -281,9 +267,25 @@ void require_same_run(const TrainConfig& config, bool reports) {
                                                 keys_with_adapter(config.text, config.adapter))) {
     log::info("changed since step {}: {}", saved.step, change);
   }
-  std::int64_t kept = TrainConfig().keep_last;
-  if (saved_root.has("train")) kept = saved_root.child("train").integer("keep_last", kept);
-  warn_of_lower_keep_last(config, kept, saved.step);
+}
+
+void keep_stored_checkpoints(TrainConfig& config, const std::vector<std::string>& overrides,
+                             bool reports) {
+  const fs::path newest = CheckpointFolder(config.output).newest_readable();
+  if (newest.empty() || config::sets_key(overrides, "train", "keep_last")) return;
+  const auto saved = config::ConfigNode::parse(read_state(newest).config, newest / "state.json");
+  std::int64_t stored = TrainConfig().keep_last;
+  if (saved.has("train")) stored = saved.child("train").integer("keep_last", stored);
+  if (stored <= config.keep_last) return;
+  if (reports) {
+    log::info(
+        "keeping the run's train.keep_last of {0}, so that no checkpoint is deleted early: to "
+        "lower it, pass --set train.keep_last={1}",
+        stored, config.keep_last);
+  }
+  config.keep_last = stored;
+  // Checkpoints store this text, so later resumes keep the value too.
+  config.text = config::with_override(config.text, fmt::format("train.keep_last={}", stored));
 }
 
 }  // namespace oasis::train

@@ -15,8 +15,13 @@ nlohmann::json changed_settings(const std::string& before, const std::string& no
 
 /// Checks that `config` can resume the newest checkpoint in its output folder, if there is one.
 /// Throws `oasis::Error` (usage) if the stage, start model or architecture differs. If `reports` is
-/// true, also logs every other changed key, and warns if the start model has been modified or a
-/// lower `train.keep_last` will delete checkpoints. Writes no files.
+/// true, also logs every other changed key, and warns if the start model has been modified.
+/// Writes no files.
 void require_same_run(const TrainConfig& config, bool reports);
+
+/// Raises `train.keep_last` in `config` to the value in the run's newest checkpoint, unless
+/// `overrides` (the values of `--set`) give that key. Logs the change if `reports` is true.
+void keep_stored_checkpoints(TrainConfig& config, const std::vector<std::string>& overrides,
+                             bool reports);
 
 }  // namespace oasis::train

@@ -1,4 +1,4 @@
-// What the trainer says about missing LPIPS weights, and about checkpoints that it will delete.
+// What the trainer says about missing LPIPS weights and about its settings.
 #include <string>
 
 #include "../saved_runs_fixture.h"
@@ -20,15 +20,23 @@ TEST_F(AdvisedSettings, LpipsNeedsOnlyItsPublishedWeights) {
   EXPECT_THAT(expect(2, command + "alex"), HasSubstr("oasis-models get lpips-alex\n"));
 }
 
-TEST_F(AdvisedSettings, ALowerKeepLastIsAnnouncedIfItDeletesCheckpoints) {
-  train("--out run --set train.steps=4 --set train.keep_last=100");
-  const auto silent = Not(HasSubstr("will delete"));
-  EXPECT_THAT(train("--out run --set train.steps=4 --set train.keep_last=1"), silent);
-  EXPECT_THAT(train("--out run --set train.steps=6 --set train.keep_last=4"), silent);
-  EXPECT_THAT(train("--out run --set train.steps=8"),
-              HasSubstr("warning: train.keep_last was 4 and is now 3, so training will delete up "
-                        "to 1 of the 3 checkpoints"));
-  EXPECT_THAT(train("--out run --set train.steps=10"), silent);
+TEST_F(AdvisedSettings, OnlySetLowersKeepLastOnResume) {
+  train("--out run --set train.steps=8 --set train.keep_last=100");
+  for (const std::string steps : {"10", "12"}) {
+    EXPECT_THAT(train("--out run --set train.steps=" + steps),
+                HasSubstr("keeping the run's train.keep_last of 100"));
+  }
+  EXPECT_EQ(checkpoints("run").size(), 6U);
+  EXPECT_THAT(train("--out run --set train.steps=14 --set train.keep_last=1"),
+              Not(HasSubstr("keeping")));
+  EXPECT_LE(checkpoints("run").size(), 3U);
+}
+
+TEST_F(AdvisedSettings, OnlyTheLearningRateItselfIsSaidToMissMuon) {
+  write_file("muon.yaml", "base: config.yaml\noptimizer: {muon: 0.01}\n");
+  const auto warns = HasSubstr("does not affect Muon");
+  EXPECT_THAT(train("--out a --set optimizer.min_lr=0", 0, "muon.yaml"), Not(warns));
+  EXPECT_THAT(train("--out b --set optimizer.lr=0.001", 0, "muon.yaml"), warns);
 }
 
 }  // namespace
