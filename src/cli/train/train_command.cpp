@@ -166,13 +166,18 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   add_verbosity_options(app);
   std::string json;
   add_json_option(app, json, "Result");
-  begin_group(app, kMoved);  // the next options have moved to oasis-data
-  auto* check = app.add_flag("--check-data", options.check_data, "Equivalent to oasis-data check");
-  auto* preview =
-      app.add_option("--preview", options.preview, "Equivalent to oasis-data preview --samples N")
-          ->check(CLI::Range(1, 64));
-  auto* pack =
-      app.add_option("--degrade-to", options.packing.folder, "Equivalent to oasis-data pack");
+  begin_group(app, "Training data (as in oasis-data, but with this program's own operators)");
+  auto* check = app.add_flag("--check-data", options.check_data,
+                             "Check the training and validation clips, list their problems, and "
+                             "exit");
+  auto* preview = app.add_option("--preview", options.preview,
+                                 "Draw N degraded training samples into preview.png in the output "
+                                 "folder, and exit")
+                      ->check(CLI::Range(1, 64));
+  auto* pack = app.add_option("--degrade-to", options.packing.folder,
+                              "Write degraded training samples, or with --whole a test set, into "
+                              "this folder, and exit")
+                   ->option_text("FOLDER");
   add_pack_options(app, options.packing);
   begin_group(app, "Options");
   plan->excludes(check, preview, pack, ridge);
