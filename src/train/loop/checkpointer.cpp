@@ -72,7 +72,7 @@ bool Checkpointer::is_due(std::int64_t step, bool requested) {
   return due_ && may_save();
 }
 
-void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
+void Checkpointer::save(TrainingState state, checkpoint::StateDict shard, bool is_last) {
   state.best_gain = health_.best_gain();
   state.composition = composition_.current();
   state.shards = {std::move(shard)};
@@ -81,7 +81,8 @@ void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
   const Retention retention{
       .keep_last = config_.keep_last,
       .fallback_from = resumed_at_ > 0 ? resumed_at_ : config_.stop_after_skipped,
-      .provable_from = unproved_.empty() ? state.step : unproved_.front()};
+      .provable_from = unproved_.empty() ? state.step : unproved_.front(),
+      .may_delete_good = is_last && !health_.astray()};
   if (folder_.save(state, retention, comm_)) add_checkpoint(state);
   due_ = false;
 }
@@ -92,6 +93,7 @@ void Checkpointer::add_checkpoint(const TrainingState& state) {
   update_run_record(config_.output, [&state](RunRecord& record) {
     record.config = state.config;
     record.start = state.origin.identity;
+    record.degradation = state.degradation_settings;
   });
 }
 

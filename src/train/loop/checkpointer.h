@@ -36,8 +36,8 @@ class Checkpointer {
   /// `may_save` is true.
   bool is_due(std::int64_t step, bool requested);
   /// Saves a checkpoint with this rank's optimizer `shard`. A failure logs a warning, and training
-  /// continues.
-  void save(TrainingState state, checkpoint::StateDict shard);
+  /// continues. `is_last` says that this process will train no further.
+  void save(TrainingState state, checkpoint::StateDict shard, bool is_last);
   /// Call this when a run stops early at `step`, as after a signal. Logs how to resume, or throws
   /// `oasis::Error` if that step could not be saved.
   void confirm_stop(std::int64_t step) const;

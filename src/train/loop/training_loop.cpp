@@ -51,11 +51,11 @@ TrainingResult Trainer::Loop::run() try {
     result = {.step = step, .skipped = state_.skipped, .last_loss = *last_loss};
     // Evaluating the test sets takes long, so save any checkpoint that is due before it.
     bool saves = checkpointer_.is_due(step, last || outcome.save_requested || signal != 0);
-    if (saves) save();
+    if (saves) save(/*is_last=*/last || signal != 0);
     if (signal == 0 && is_scored) signal = evaluate();
     if (!saves && checkpointer_.is_due(step, signal != 0)) {
       saves = true;
-      save();
+      save(/*is_last=*/signal != 0);
     }
     if (saves) {
       result.signal = signal;
@@ -202,16 +202,16 @@ void Trainer::Loop::end(bool was_stopped) {
   if (!was_stopped) training_.result_check().at_end(training_.model());
 }
 
-void Trainer::Loop::save() {
+void Trainer::Loop::save(bool is_last) {
   reporter_.flush();
-  checkpointer_.save(validator_.recorded_in(state_), training_.shard());
+  checkpointer_.save(validator_.recorded_in(state_), training_.shard(), is_last);
   has_unsaved_steps_ = false;
 }
 
 void Trainer::Loop::save_after_data_failure() {
   if (!has_unsaved_steps_ || !checkpointer_.may_save()) return;
   reporter_.finish();
-  save();
+  save(/*is_last=*/true);
   const std::string problem = failure_of([&] { checkpointer_.confirm_stop(state_.step); });
   if (!problem.empty()) log::warn("{}", problem);
 }

@@ -45,7 +45,7 @@ class Trainer::Loop {
   /// intact model of the current step.
   bool keeps_result();
   void end(bool was_stopped);
-  void save();
+  void save(bool is_last);
   /// Saves the last finished step, unless it is already saved or had no finite gradient.
   void save_after_data_failure();
 

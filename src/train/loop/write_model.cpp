@@ -1,6 +1,5 @@
 #include "train/loop/write_model.h"
 
-#include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/file_hash.h"
 #include "core/files/model_writing.h"
@@ -9,8 +8,11 @@
 #include "model/custom/custom_folder.h"
 #include "oasis/checkpoint/safetensors.h"
 #include "oasis/core/log.h"
+#include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
+#include "train/run/make_room.h"
 #include "train/run/run_results.h"
+#include "train/run/user_files.h"
 #include "trainable/run_origin.h"
 
 namespace oasis::train {
@@ -48,7 +50,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     master.insert(of_losses.extract(parameter.first));
     ema.insert(ema_of_losses.extract(parameter.first));
   }
-  const std::string problem = failure_of([&] {
+  const auto write = [&] {
     if (comm.rank() != 0) return;
     const TrainableModel& trained = training.model();
     const std::filesystem::path target = folder_to_replace(folder, config.output);
@@ -70,11 +72,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     }
     model::record_training_step(claim.part(), step);
     if (score) write_score(claim.part(), *score);
-    std::error_code absent;
-    for (const auto& entry : std::filesystem::directory_iterator(folder, absent)) {
-      const auto kind = entry.path().extension(), copy = claim.part() / entry.path().filename();
-      if (kind != ".safetensors" && kind != ".yaml" && !exists(copy)) copy_bytes(entry, copy);
-    }
+    if (!is_symlink(target)) keep_user_files(target, claim.part(), config.supplied.model);
     if (!critic_file.empty() && !of_losses.empty()) {
       try {
         checkpoint::write_safetensors(critic_file, of_losses, {{"format", "pt"}});
@@ -87,7 +85,16 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     replace_folder(claim, target);
     update_run_record(config.output,
                       [&](RunRecord& run) { run.written[folder.filename()] = card; });
-  });
+  };
+  std::size_t shard_bytes = 0;
+  for (const auto& item : training.optimizer().shard()) shard_bytes += item.second.nbytes();
+  const RoomNeed need{
+      .output = config.output,
+      .target = folder,
+      .bytes = model_bytes(config, static_cast<std::int64_t>(shard_bytes) * comm.world()),
+      .step = step,
+      .may_delete_good = step >= config.steps || !critic_file.empty()};
+  const std::string problem = write_making_room(need, comm, [&] { return failure_of(write); });
   if (!problem.empty()) log::warn("{}: cannot be written ({})", folder.string(), problem);
   return comm.all_gather(problem.empty() ? 1 : 0).front() == 1;
 }

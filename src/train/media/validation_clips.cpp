@@ -172,7 +172,10 @@ class Clips {
             target.size(2) / 2, {row.cols / 3, row.rows});
         cv::vconcat(row, latents, row);
       }
-      media::write_png(folder_ / fmt::format("clip{:02}-step{:07}.png", i, step), row);
+      // A full disk must not end the run here, before it can make room for a checkpoint.
+      const auto file = folder_ / fmt::format("clip{:02}-step{:07}.png", i, step);
+      const std::string problem = failure_of([&] { media::write_png(file, row); });
+      if (!problem.empty()) log::warn("{}", problem);
     }
     progress.update(clip_count_);
     progress.finish();

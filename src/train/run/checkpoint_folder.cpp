@@ -16,6 +16,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/run/failure_of.h"
+#include "train/run/make_room.h"
 
 namespace oasis::train {
 namespace {
@@ -34,11 +35,17 @@ struct Leftover {
   bool is_set_aside, is_finished;
 };
 
+/// Whether a checkpoint has all its files, with their full sizes.
+bool is_complete_checkpoint(const fs::path& path) {
+  const auto open = [&] { SavedWeights(path, static_cast<int>(read_state(path).shards.size())); };
+  return failure_of(open).empty();
+}
+
 /// Whether `OutputClaim::keep` has left this part. That of a killed run is incomplete, or still has
 /// its lock file.
 bool is_kept_part(const fs::path& part) {
-  const auto open = [&] { SavedWeights(part, static_cast<int>(read_state(part).shards.size())); };
-  return !fs::exists(fs::path(part).replace_extension(".oasis-lock")) && failure_of(open).empty();
+  return !fs::exists(fs::path(part).replace_extension(".oasis-lock")) &&
+         is_complete_checkpoint(part);
 }
 
 /// Lists each part before its lock file, which is the order in which to delete them.
@@ -51,8 +58,8 @@ std::vector<Leftover> leftovers_in(const fs::path& folder) {
     const std::string name = path.filename();
     std::smatch parts;
     if (!std::regex_match(name, parts, form)) continue;
-    all.push_back({path, std::stoll(parts[1]), parts[2].matched,
-                   parts[3].matched && is_kept_part(path)});
+    all.push_back(
+        {path, std::stoll(parts[1]), parts[2].matched, parts[3].matched && is_kept_part(path)});
   }
   std::ranges::sort(all, std::greater(), &Leftover::path);
   return all;
@@ -103,43 +110,67 @@ std::optional<std::pair<std::string, int>> CheckpointFolder::newest_layout() con
 
 bool CheckpointFolder::save(const TrainingState& state, const Retention& retention,
                             Comm& comm) const {
+  const bool leads = comm.rank() == 0;
+  if (leads) prune(retention, state.step, state.step - 1);
+  std::int64_t own_bytes = 0;
+  for (const auto& item : state.shards.front()) {
+    own_bytes += static_cast<std::int64_t>(item.second.nbytes());
+  }
+  RoomNeed need{.output = folder_.parent_path(),
+                .target = path_of(state.step),
+                .step = state.step - 1,
+                .may_delete_good = retention.may_delete_good};
+  for (const std::int64_t bytes : comm.all_gather(own_bytes)) need.bytes += bytes;
+  const std::string problem = write_making_room(need, comm, [&] { return try_save(state, comm); });
+  const auto failed = first_rank(comm, !problem.empty());
+  if (failed == comm.rank()) {
+    log::warn(
+        "the checkpoint of step {} could not be saved ({}): training continues, and the next one "
+        "will be attempted as scheduled",
+        state.step, problem);
+  }
+  if (leads && !failed) prune(retention, state.step, state.step);
+  comm.barrier();
+  return !failed;
+}
+
+std::string CheckpointFolder::try_save(const TrainingState& state, Comm& comm) const {
   const fs::path final_path = path_of(state.step);
   std::optional<OutputClaim> claim;  // of rank 0
-  const bool leads = comm.rank() == 0;
+  std::string problem;
   const auto all_do = [&](const std::function<void()>& work) {
-    const std::string problem = failure_of(work);
-    const auto failed = first_rank(comm, !problem.empty());
-    if (failed == comm.rank()) {
-      log::warn(
-          "the checkpoint of step {} could not be saved ({}): training continues, earlier "
-          "checkpoints are kept, and the next one will be attempted as scheduled",
-          state.step, problem);
-    }
-    return !failed;
+    problem = failure_of(work);
+    return !first_rank(comm, !problem.empty());
   };
-  if (leads) prune(retention, state.step, state.step - 1);
-  bool saved = all_do([&] {
-    if (!leads) return;
+  const bool begun = all_do([&] {
+    if (comm.rank() != 0) return;
     fs::create_directories(folder_);
     write_state(claim.emplace(final_path).part(), state, comm.world());
   });
-  if (saved) {
-    // The part has a number if ".part" is taken.
-    const std::string own = claim ? claim->part().extension().string().substr(5) : "";
-    const std::int64_t number = comm.all_gather(own.empty() ? 0 : std::stoll(own)).front();
-    const fs::path part =
-        name_beside(final_path, number > 0 ? fmt::format(".part{}", number) : ".part");
-    saved = all_do([&] {  // flushes the folder too
-              write_shard(part, state.shards.front(), comm.rank(), comm.world());
-            }) &&
-            all_do([&] {
-              if (claim) replace_folder(*claim, final_path);
-            });
+  if (!begun) return problem;
+  // The part has a number if ".part" is taken.
+  const std::string own = claim ? claim->part().extension().string().substr(5) : "";
+  const std::int64_t number = comm.all_gather(own.empty() ? 0 : std::stoll(own)).front();
+  const fs::path part =
+      name_beside(final_path, number > 0 ? fmt::format(".part{}", number) : ".part");
+  const bool written =
+      all_do([&] { write_shard(part, state.shards.front(), comm.rank(), comm.world()); });
+  return written && claim ? failure_of([&] { replace_folder(*claim, final_path); }) : problem;
+}
+
+std::vector<fs::path> CheckpointFolder::expendable(std::int64_t step, bool may_delete_good) const {
+  std::vector<fs::path> paths;
+  for (const Leftover& each : leftovers_in(folder_)) {
+    if (each.is_set_aside) paths.push_back(each.path);
   }
-  claim.reset();
-  if (leads && saved) prune(retention, state.step, state.step);
-  comm.barrier();
-  return saved;
+  std::vector<CheckpointFacts> all = facts();
+  // `--resume` would skip an incomplete checkpoint, so the one before it counts as the newest.
+  while (!all.empty() &&
+         (all.back().step > step || !is_complete_checkpoint(path_of(all.back().step)))) {
+    all.pop_back();
+  }
+  for (const auto old : expendable_checkpoints(all, may_delete_good)) paths.push_back(path_of(old));
+  return paths;
 }
 
 void CheckpointFolder::record_validation(std::int64_t step, const ValidationRecord& record) const {

@@ -31,9 +31,13 @@ class CheckpointFolder {
   explicit CheckpointFolder(const std::filesystem::path& output);
 
   /// Every rank gives its own piece as the only shard of `state`; rank 0 writes the rest, renames,
-  /// and removes `surplus_checkpoints` before and after. If a rank cannot write its part, it warns,
-  /// and all ranks return false.
+  /// and removes `surplus_checkpoints` before and after. If a rank cannot write its part, even
+  /// after `write_making_room`, it warns, and all ranks return false.
   bool save(const TrainingState& state, const Retention& retention, Comm& comm) const;
+
+  /// Returns the folders that may be deleted on a full disk, in that order: the diverged and
+  /// damaged ones, then the `expendable_checkpoints` up to `step`.
+  std::vector<std::filesystem::path> expendable(std::int64_t step, bool may_delete_good) const;
 
   /// Notes that a checkpoint has proved good, if it is still there.
   void prove(std::int64_t step) const;
@@ -65,6 +69,8 @@ class CheckpointFolder {
   std::optional<TrainingState> load_newest(Comm comm = {}) const;
 
  private:
+  /// Makes one attempt to save. Returns this rank's error message, or an empty string.
+  std::string try_save(const TrainingState& state, Comm& comm) const;
   std::vector<CheckpointFacts> facts() const;
   /// Deletes leftovers, and the surplus among the checkpoints up to step `newest`.
   void prune(const Retention& retention, std::int64_t step, std::int64_t newest) const;

@@ -41,11 +41,11 @@ std::int64_t bytes_without_ema(const fs::path& model) {
 }
 
 std::string describe_need(const DiskNeed& need) {
-  return fmt::format("{} ({} checkpoint{} of {}, {}and {} for models)", format_size(need.all()),
-                     need.checkpoints, need.checkpoints == 1 ? "" : "s",
-                     format_size(need.checkpoint),
-                     need.clips > 0 ? format_size(need.clips) + " for evaluated clips, " : "",
-                     format_size(need.models));
+  return fmt::format(
+      "{} ({} checkpoint{} of {}, {}and {} for models)", format_size(need.all()), need.checkpoints,
+      need.checkpoints == 1 ? "" : "s", format_size(need.checkpoint),
+      need.clips > 0 ? "up to " + format_size(need.clips) + " for evaluated clips, " : "",
+      format_size(need.models));
 }
 
 }  // namespace
@@ -55,21 +55,26 @@ std::string describe_shortage(const fs::path& output, const DiskNeed& need, std:
   const std::int64_t missing = need.all() - present - free;
   if (missing <= 0) return {};
   return fmt::format(
-      "{}: the run will need {}, which is {} more than is available: free some disk space, or "
-      "lower train.keep_last",
-      output.string(), describe_need(need), format_size(missing));
+      "{}: the run will need {}, which is {} more than is available. On a full disk it deletes "
+      "{}its oldest checkpoints: to avoid that, free some disk space{}",
+      output.string(), describe_need(need), format_size(missing),
+      need.clips > 0 ? "its upscaled test clips, then " : "",
+      need.clips > 0 ? ", or reduce evaluation.datasets or evaluation.frames" : "");
 }
 
-DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
-  RunHealth health(config.stop_after_skipped);
-  if (config.is_latent_only()) health.expect_sparse_gains();
+std::int64_t model_bytes(const TrainConfig& config, std::int64_t checkpoint) {
   // With an EMA, a checkpoint has four equally large tensors per parameter: the weights, two Adam
   // moments and the EMA. A model folder may store the EMA at a lower precision.
   const std::int64_t ema = config.optimizer.ema_decay ? checkpoint / 4 : 0;
   const std::int64_t start = bytes_without_ema(config.start);
   const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;
   // A LoRA run saves its EMA merged into a second full copy of the DiT.
-  const std::int64_t model = weights + (config.lora && ema > 0 ? weights : std::min(weights, ema));
+  return weights + (config.lora && ema > 0 ? weights : std::min(weights, ema));
+}
+
+DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
+  RunHealth health(config.stop_after_skipped);
+  if (config.is_latent_only()) health.expect_sparse_gains();
   // Count the model folders: model/, best/ if the run selects a best model, and any old model/,
   // which is deleted only after the new one is written.
   const bool has_best = !config.data.validation.empty() || !config.best.set_score.empty();
@@ -77,7 +82,7 @@ DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   return {.checkpoint = checkpoint,
           .checkpoints = peak_checkpoints(config.steps, config.save_every, config.keep_last,
                                           health.proof_steps()),
-          .models = model * copies};
+          .models = model_bytes(config, checkpoint) * copies};
 }
 
 std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint,

@@ -23,6 +23,9 @@ struct DiskNeed {
 std::string describe_shortage(const std::filesystem::path& output, const DiskNeed& need,
                               std::int64_t present, std::int64_t free);
 
+/// Estimates the size of one model folder of a run whose checkpoints have `checkpoint` bytes each.
+std::int64_t model_bytes(const TrainConfig& config, std::int64_t checkpoint);
+
 /// Estimates the disk space for a run whose checkpoints have `checkpoint` bytes each.
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint);
 

@@ -25,6 +25,15 @@ std::vector<std::int64_t> surplus_checkpoints(const std::vector<CheckpointFacts>
   return surplus;
 }
 
+std::vector<std::int64_t> expendable_checkpoints(const std::vector<CheckpointFacts>& all,
+                                                 bool may_delete_good) {
+  const std::int64_t good = newest_proved(all).step;
+  std::vector<std::int64_t> steps;
+  for (std::size_t i = 0; i + 1 < all.size(); ++i) steps.push_back(all[i].step);
+  if (std::erase(steps, good) > 0 && may_delete_good) steps.push_back(good);
+  return steps;
+}
+
 std::int64_t peak_checkpoints(std::int64_t steps, std::int64_t save_every, std::int64_t keep_last,
                               std::int64_t proof_steps) {
   const std::int64_t earlier_saves = (steps - 1) / save_every;

@@ -30,6 +30,8 @@ struct Retention {
   /// The earliest step whose checkpoint can still be marked as good (safe to resume after a
   /// divergence).
   std::int64_t provable_from = 0;
+  /// Whether a full disk may cost the newest good checkpoint; see `expendable_checkpoints`.
+  bool may_delete_good = false;
 };
 
 /// Returns the steps of the checkpoints to delete; it is called before and after each save. The run
@@ -37,6 +39,12 @@ struct Retention {
 /// enough healthy steps), and the next one that may still prove good.
 std::vector<std::int64_t> surplus_checkpoints(const std::vector<CheckpointFacts>& all,
                                               const Retention& retention);
+
+/// Returns the steps of the checkpoints that may be deleted on a full disk, oldest first. The
+/// newest one always stays. The newest one that has proved good comes last, and only with
+/// `may_delete_good`.
+std::vector<std::int64_t> expendable_checkpoints(const std::vector<CheckpointFacts>& all,
+                                                 bool may_delete_good);
 
 /// Returns the largest number of checkpoints that an uninterrupted, healthy run has on disk at
 /// once, including the one being written. `proof_steps` is the number of steps after which a

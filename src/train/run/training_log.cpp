@@ -8,7 +8,10 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "oasis/core/error.h"
 #include "report/page.h"
+#include "train/run/failure_of.h"
+#include "train/run/make_room.h"
 #include "train/run/run_warnings.h"
 #include "trainable/run_record.h"
 
@@ -107,11 +110,15 @@ void write_report_page(const fs::path& output) {
     curves.push_back(curve_json(name, curve));
     if (paper.contains(name)) curves.back()["paper"] = paper.at(name);
   }
-  report::write_page({{"output", fs::absolute(output).filename().string()},
-                      {"warnings", kept_warnings(output)},
-                      {"curves", std::move(curves)},
-                      {"pictures", newest_pictures(output)}},
-                     output / "report.html");
+  const Json page = {{"output", fs::absolute(output).filename().string()},
+                     {"warnings", kept_warnings(output)},
+                     {"curves", std::move(curves)},
+                     {"pictures", newest_pictures(output)}};
+  const RoomNeed need{.output = output, .target = output / "report.html"};
+  Comm alone;
+  const std::string problem = write_making_room(
+      need, alone, [&] { return failure_of([&] { report::write_page(page, need.target); }); });
+  if (!problem.empty()) throw Error(problem);
 }
 
 }  // namespace oasis::train

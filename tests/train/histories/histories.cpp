@@ -237,6 +237,11 @@ class History {
 
   void check_nothing_is_lost() {
     if (::testing::Test::HasFailure()) return;
+    // At the last step, a full disk may cost the good checkpoint, once only the newest is left.
+    const bool is_last_resort =
+        fate_ == kFullDisk && step_ == config_.steps && checkpoints().size() == 1;
+    if (is_last_resort && newest() > good_) good_ = 0;
+    EXPECT_TRUE(fate_ != kFullDisk || newest() >= resumed_at_) << "lost the newest checkpoint";
     EXPECT_TRUE(good_ == 0 || fs::exists(path_of(good_))) << "lost the good checkpoint " << good_;
     for (const std::string name : {"model", "best"}) {
       const std::size_t now = label_in(run_ / name), before = std::exchange(labels_[name], now);

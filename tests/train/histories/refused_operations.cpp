@@ -17,6 +17,7 @@
 #include "train/run/run_results.h"
 #ifdef OASIS_WITH_MEDIA
 #include "media/part_path.h"
+#include "media/result_mark.h"
 #endif
 
 namespace oasis::train {
@@ -80,6 +81,107 @@ class RefusedOperations : public test::FolderTest {
   CheckpointFolder checkpoints_{folder_};
   Comm alone_;
 };
+
+/// A disk or quota with room for a number of checkpoints.
+class SmallDisk : public RefusedOperations {
+ protected:
+  static constexpr std::int64_t kCheckpointBytes = 400'000;
+
+  void limit_to(double checkpoints, int error = ENOSPC) {
+    disk_.refusal = [this, checkpoints, error](FileCall call, std::string_view /*path*/) {
+      auto free = static_cast<std::int64_t>(checkpoints * kCheckpointBytes);
+      for (const auto& item : fs::recursive_directory_iterator(folder_)) {
+        if (item.is_regular_file()) free -= static_cast<std::int64_t>(item.file_size());
+      }
+      // A quota does not show in the free space.
+      if (error == ENOSPC) disk_.free_bytes = std::max<std::int64_t>(free, 0);
+      return call == FileCall::sync && free < 0 ? error : 0;
+    };
+  }
+
+  /// Saves a checkpoint of `size` times the usual size, and keeps the warnings in `said_`.
+  bool saves(std::int64_t step, std::int64_t size = 1, bool is_last = false) {
+    TrainingState state;
+    state.step = step;
+    state.shards = {{{"master", at::ones({size * kCheckpointBytes / 4})}}};
+    ::testing::internal::CaptureStderr();
+    const bool saved =
+        checkpoints_.save(state, {.keep_last = 9, .may_delete_good = is_last}, alone_);
+    said_ = ::testing::internal::GetCapturedStderr();
+    return saved;
+  }
+
+  std::string said_;
+};
+
+TEST_F(SmallDisk, TheOldestCheckpointMakesRoom) {
+  for (const int error : {ENOSPC, EDQUOT}) {
+    fs::remove_all(folder_ / "checkpoints");
+    disk_.free_bytes.reset();
+    limit_to(3.5, error);
+    for (std::int64_t step = 1; step <= 5; ++step) EXPECT_TRUE(saves(step)) << said_;
+    EXPECT_THAT(said_, HasSubstr("deleted " + (folder_ / "checkpoints/step-00000002\n").string()));
+    EXPECT_THAT(checkpoints_.steps(), ElementsAre(3, 4, 5));
+  }
+}
+
+TEST_F(SmallDisk, NothingIsDeletedInVain) {
+  limit_to(3.5);
+  for (std::int64_t step = 1; step <= 3; ++step) saves(step);
+  EXPECT_FALSE(saves(4, /*size=*/3)) << "only the newest checkpoint would free enough";
+  limit_to(3.5, EIO);
+  EXPECT_FALSE(saves(4)) << "the error is not a lack of space";
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(1, 2, 3));
+}
+
+TEST_F(SmallDisk, TheCheckpointToResumeFromStays) {
+  limit_to(2.5);
+  saves(1);
+  saves(2);
+  checkpoints_.prove(1);
+  EXPECT_FALSE(saves(3)) << "a divergence would return to step 1";
+  EXPECT_TRUE(saves(3, /*size=*/1, /*is_last=*/true));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(2, 3));
+  fs::remove(folder_ / "checkpoints/step-00000003/state.json");
+  EXPECT_FALSE(saves(4, /*size=*/1, /*is_last=*/true));
+  EXPECT_EQ(checkpoints_.load(2).step, 2);
+}
+
+TEST_F(SmallDisk, TheFinalModelDisplacesAnOlderCheckpoint) {
+  TrainConfig config;
+  config.output = folder_;
+  config.precision = "fp32";
+  config.start = folder_ / "start";
+  config.global_batch = config.data.threads = config.data.ahead = config.save_every = 1;
+  config.steps = 2;
+  config.loss.latent = config.loss.warp = 0;
+  const std::size_t label = 7;
+  disk_.refusal = [this](FileCall call, std::string_view path) {
+    const bool is_model = call == FileCall::create && path.ends_with("model.yaml.part");
+    return is_model && checkpoints_.steps().size() > 1 ? EDQUOT : 0;
+  };
+  Trainer(config, std::make_shared<BreakingSamples>(-1), c10::kCPU, std::make_shared<Comm>(), {},
+          {.model = [&](auto...) { return std::make_unique<LabelledModel>(label); }})
+      .run();
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(2));
+  EXPECT_EQ(read_file("model/label.safetensors"), "7");
+}
+
+#ifdef OASIS_WITH_MEDIA
+TEST_F(SmallDisk, UpscaledClipsGoFirstAndOtherFilesStay) {
+  saves(1);
+  saves(2);
+  media::mark_result(write_file("evaluation/set/GT/a.mkv", std::string(kCheckpointBytes, 'a')),
+                     "x");
+  write_file("evaluation/set/mine.mkv", "mine");
+  write_file("evaluation/set.json", "{}");
+  limit_to(3.5);
+  EXPECT_TRUE(saves(3));
+  EXPECT_THAT(said_, HasSubstr("deleted the upscaled test clips"));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(1, 2, 3));
+  EXPECT_EQ(read_file("evaluation/set/mine.mkv") + read_file("evaluation/set.json"), "mine{}");
+}
+#endif
 
 TEST_F(RefusedOperations, AReaderOnNfsStopsNeitherSavingNorPruning) {
   save({1});

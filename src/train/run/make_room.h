@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "train/distributed/comm.h"
+
+namespace oasis::train {
+
+/// Describes a checkpoint, model or report that a run is about to write.
+struct RoomNeed {
+  std::filesystem::path output;  ///< the run's folder
+  /// Where it is written. Only files on the same file system are deleted.
+  std::filesystem::path target;
+  std::int64_t bytes = 0;  ///< its estimated size; with 0, no checkpoint is deleted
+  std::int64_t step = 0;   ///< the last step at which the run may have saved a checkpoint
+  /// Whether the newest good checkpoint may be deleted too. It must stay while training continues,
+  /// because `--resume` returns to it after a divergence.
+  bool may_delete_good = false;
+};
+
+/// Calls `write`, which returns this rank's error message or an empty string. If any rank lacked
+/// disk space or quota, deletes the run's upscaled test clips, or else its oldest checkpoints if
+/// that frees enough, and calls `write` again. Returns the last result. All ranks must call this.
+std::string write_making_room(const RoomNeed& need, Comm& comm,
+                              const std::function<std::string()>& write);
+
+}  // namespace oasis::train
