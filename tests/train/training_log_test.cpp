@@ -17,5 +17,13 @@ TEST_F(TrainingLogFiles, HaveEachStepAtOnce) {
               testing::HasSubstr("loss/pixel"));
 }
 
+TEST_F(TrainingLogFiles, DropOnlyTheLastLinesThatWillBeRepeated) {
+  const std::string kept = "step,name,value\n1,score,1\n2,score,2\n2,loss,3\n";
+  write_file("log.csv", kept + "2,score,4\n3,loss,5\n");
+  const TrainingLog log(folder_, 2,
+                        [](const std::string& name, double) { return name == "score"; });
+  EXPECT_EQ(read_file("log.csv"), kept);
+}
+
 }  // namespace
 }  // namespace oasis::train

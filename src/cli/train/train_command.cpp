@@ -201,10 +201,13 @@ void print_dry_run(const train::TrainConfig& config, const train::DryRun& run,
                    const JsonOutput& output) {
   if (!run.finite) log::warn("a loss or gradient was not finite: check the weights and settings");
   if (output.wanted) {
-    const nlohmann::json report = {
-        {"trained_parameters", run.trained}, {"frozen_parameters", run.frozen},
-        {"step_seconds", run.step_seconds},  {"total_seconds", run.total_seconds},
-        {"peak_bytes", run.peak_bytes},      {"finite", run.finite}};
+    const nlohmann::json report = {{"trained_parameters", run.trained},
+                                   {"frozen_parameters", run.frozen},
+                                   {"step_seconds", run.step_seconds},
+                                   {"total_seconds", run.total_seconds},
+                                   {"peak_bytes", run.peak_bytes},
+                                   {"finite", run.finite},
+                                   {"evaluated_frames", run.evaluated_frames}};
     write_json(report.dump() + "\n", output.file);
   }
   if (!output.prints_text()) return;
@@ -213,7 +216,12 @@ void print_dry_run(const train::TrainConfig& config, const train::DryRun& run,
              config.global_batch);
   fmt::print("seconds per step    {:>14.2f}   (mean of 3 after one warm-up step)\n",
              run.step_seconds);
-  fmt::print("estimated run time  {:>14}\n", format_duration(run.total_seconds));
+  fmt::print("estimated run time  {:>14}   (without saving, validation and evaluation)\n",
+             format_duration(run.total_seconds));
+  if (config.evaluation) {
+    fmt::print("evaluated frames    {:>14}   (on one device, every {} steps)\n",
+               run.evaluated_frames, std::min(config.validate_every, config.steps));
+  }
   fmt::print("peak memory         {:>10.2f} GiB\n",
              static_cast<double>(run.peak_bytes) / (1 << 30));
 }

@@ -7,8 +7,11 @@
 #include <utility>
 
 #include "core/format_size.h"
+#include "core/interrupt.h"
 #include "core/progress.h"
 #include "core/quiet_work.h"
+#include "eval/clip_evaluation.h"
+#include "eval/frame_stream.h"
 #include "eval/iqa/iqa_metrics.h"
 #include "media/file_kind.h"
 #include "oasis/core/log.h"
@@ -64,6 +67,33 @@ std::string find_changed_clip(const std::vector<InputIdentity>& files) {
   return {};
 }
 
+/// Decodes a clip up to the end of the frame range, and returns the number of those frames. Throws
+/// if it is damaged.
+std::int64_t decode_clip(const std::filesystem::path& path, StreamOptions reading) {
+  reading.frames.first_frame = 0;
+  std::int64_t frames = 0;
+  for (FrameStream clip(path, reading); clip.next(); ++frames) throw_if_interrupted();
+  return frames;
+}
+
+/// Deletes the upscaled version of `clip` in `folder`, unless the test set's own file lies there.
+void delete_output(const ClipPair& clip, const std::filesystem::path& folder) {
+  const std::filesystem::path output = output_path(clip, folder);
+  std::error_code error;
+  if (equivalent(output, clip.input, error) || equivalent(output, clip.reference, error)) return;
+  remove(output, error);
+}
+
+/// Runs `work`, and returns the first line of its error, or "". An interruption is not caught.
+std::string problem_of(const std::function<void()>& work) try {
+  work();
+  return {};
+} catch (const std::exception& error) {
+  throw_if_interrupted();
+  const std::string text = error.what();
+  return text.empty() ? "unknown error" : text.substr(0, text.find('\n'));
+}
+
 }  // namespace
 
 RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options)
@@ -90,6 +120,8 @@ RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions op
         facts += set.files.emplace_back(path, media::is_image_file).content();
         set.files.back().stamp();  // It is read on first use, which must be now.
       }
+      frames_ += decode_clip(clip.input, stream_options(options_));
+      if (!clip.reference.empty()) decode_clip(clip.reference, stream_options(options_));
     }
     set.identity = short_hash(facts);
   }
@@ -145,13 +177,27 @@ std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::run(
       const Set& set = sets_[indices[n]];
       all[n].problem = find_changed_clip(set.files);
       if (!all[n].problem.empty()) continue;
-      upscaled[n] = upscaler->upscale(set, job_.output / set.name, /*resume=*/false, clip_done);
-      all[n].problem = first_problem(upscaled[n].pairs);
+      const std::filesystem::path folder = job_.output / set.name;
+      const auto delete_outputs = [&] {
+        for (const ClipPair& clip : set.clips) delete_output(clip, folder);
+      };
+      // `upscale` refuses to replace a damaged clip, since it cannot tell who wrote that.
+      delete_outputs();
+      all[n].problem = problem_of(
+          [&] { upscaled[n] = upscaler->upscale(set, folder, /*resume=*/false, clip_done); });
+      // The clips of a failed set are useless, and may fill the disk that the other sets need.
+      if (!all[n].problem.empty()) {
+        delete_outputs();
+      } else if (const std::string problem = first_problem(upscaled[n].pairs); !problem.empty()) {
+        all[n] = {.problem = problem, .is_clip_at_fault = true};
+      }
     }
     upscaler.reset();  // This frees the model before the metrics' networks are loaded.
     for (std::size_t n = 0; n < indices.size(); ++n) {
       if (!all[n].problem.empty()) continue;
-      all[n] = score(sets_[indices[n]], std::move(upscaled[n]), model, clip_done);
+      const std::string problem = problem_of(
+          [&] { all[n] = score(sets_[indices[n]], std::move(upscaled[n]), model, clip_done); });
+      if (!problem.empty()) all[n].problem = problem;
     }
     warnings = std::move(quiet.warnings);
   }
@@ -171,6 +217,12 @@ RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet
   for (const Metric& metric : set.metrics) options.metrics.push_back(metric.name);
   const auto [scored, code] = score_set(set, std::move(upscaled), model, options, clip_done);
   const EvaluationResult& result = scored.result;
+  for (const std::string& note : scored.notes) {
+    if (note != set.shift) log::warn("{}: {}", set.name, note);  // `list_sets` warns of a shift.
+  }
+  for (const ClipResult& clip : result.clips) {
+    for (const std::string& note : clip.notes) log::warn("{}/{}: {}", set.name, clip.name, note);
+  }
   if (!result.missing.empty()) {
     return {.problem = result.missing.front().key + ": " + result.missing.front().reason};
   }
@@ -182,7 +234,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet
       scores.means[column.key] = result.means.at(column.key);
       continue;
     }
-    if (!lacking->error.empty()) return {.problem = lacking->error};
+    if (!lacking->error.empty()) return {.problem = lacking->error, .is_clip_at_fault = true};
     const std::string problem = fmt::format("{} has no {} ({})", lacking->name, column.key,
                                             fmt::join(lacking->notes, "; "));
     if (code != ExitCode::done) return {.problem = problem};

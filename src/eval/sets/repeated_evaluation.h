@@ -32,14 +32,17 @@ class RepeatedEvaluation {
     std::map<std::string, double> means = {};  ///< by `MetricInfo::key`
     /// The row of the OASIS paper, if these scores are comparable with it.
     std::map<std::string, double> paper = {};
-    std::string problem = {};  ///< why there are no means
+    std::string problem = {};       ///< why there are no means
+    bool is_clip_at_fault = false;  ///< whether `problem` is that a clip cannot be read or scored
   };
 
-  /// Lists the clips, and checks the metrics' weights. Throws `oasis::Error` for anything that
-  /// would keep a set from being scored. Of `job.model`, the name is not used.
+  /// Lists and decodes the clips, and checks the metrics' weights. Throws `oasis::Error` for
+  /// anything that would keep a set from being scored. Of `job.model`, the name is not used.
   RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options);
 
   const std::vector<Set>& sets() const { return sets_; }
+  /// The number of frames that `run` upscales for all sets.
+  std::int64_t frames() const { return frames_; }
 
   /// Fixes the memory by which `run` chooses tiles and chunks, and logs them for `model`, which is
   /// not run. Returns an upper bound on the bytes of the upscaled clips. Throws `oasis::Error`
@@ -49,7 +52,7 @@ class RepeatedEvaluation {
 
   /// Scores a model on the sets with these indices, and replaces their files in `job.output`.
   /// `name` stands for the model in those files. Shows one line of progress. Throws on a signal,
-  /// and for a failure that is not that of one clip.
+  /// or if the model cannot be made. Any other failure becomes the `problem` of its set.
   std::vector<Scores> run(const MakeModel& make_model, const std::string& name,
                           const std::vector<std::size_t>& indices);
 
@@ -60,6 +63,7 @@ class RepeatedEvaluation {
   ModelEvaluation job_;
   EvaluationOptions options_;
   std::vector<Set> sets_;
+  std::int64_t frames_ = 0;
   std::set<std::string> logged_warnings_;
 };
 

@@ -197,7 +197,7 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
     ++number;
     if (!clip.problem.empty()) continue;
     throw_if_interrupted();
-    clip.output = folder / (clip.name + ".mkv");
+    clip.output = output_path(clip, folder);
     try {
       const ClipSizes sizes = sizes_of(clip);
       const jobs::Fingerprint work = fingerprint_of(clip, sizes);

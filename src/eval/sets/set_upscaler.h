@@ -52,6 +52,12 @@ struct ClipPlan {
   std::int64_t disk_bytes = 0;  ///< the size of the uncompressed frames
 };
 
+/// Returns the file in `folder` to which `SetUpscaler::upscale` writes `clip`.
+inline std::filesystem::path output_path(const ClipPair& clip,
+                                         const std::filesystem::path& folder) {
+  return folder / (clip.name + ".mkv");
+}
+
 /// Upscales test sets to lossless RGB videos (FFV1), with one loaded model.
 class SetUpscaler {
  public:

@@ -42,7 +42,7 @@ ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
 
 }  // namespace
 
-void Reporter::begin(std::int64_t step) {
+void Reporter::begin(std::int64_t step, const LogFilter& will_repeat) {
   const double decay = config_.optimizer.ema_decay.value_or(0);
   const auto updates = config_.steps / config_.optimizer.critic.value_or(CriticOptions()).updates;
   const double initial = std::pow(decay, static_cast<double>(updates));
@@ -56,7 +56,7 @@ void Reporter::begin(std::int64_t step) {
     log::info("learning rates: {}; Muon trains the matrices, and AdamW the other parameters",
               describe_rates(config_.optimizer, "optimizer.lr"));
   }
-  log_.emplace(config_.output, step);
+  log_.emplace(config_.output, step, will_repeat);
   progress_.emplace("training", "steps", config_.steps, step);
 }
 

@@ -27,8 +27,8 @@ class Reporter {
         untimed_steps_left_(untimed_steps(config, world)) {}
 
   /// Opens the log to record the steps after `step`. Call it on rank 0 only; `add_step` does
-  /// nothing on the other ranks.
-  void begin(std::int64_t step);
+  /// nothing on the other ranks. See `TrainingLog` for `will_repeat`.
+  void begin(std::int64_t step, const LogFilter& will_repeat);
   void add_step(std::int64_t step, const StepResult& result);
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
   void add_evaluation(std::int64_t step, const LogRow& row) { log_->add(step, row); }

@@ -23,12 +23,15 @@ class TestSets {
   /// Throws `oasis::Error` if the evaluation does not fit in memory.
   virtual std::int64_t plan(const MakeUpscaler& make_model) = 0;
 
+  /// The number of frames that one evaluation of all test sets upscales.
+  virtual std::int64_t frames() const = 0;
+
   /// Whether `record` already has the score of every test set and metric for `step`.
   virtual bool are_scored(const ValidationRecord& record, std::int64_t step) const = 0;
 
   /// Evaluates the model on each test set that has no scores for `step` in `record`. A set that
-  /// fails gets a warning and no score. On SIGINT or SIGTERM, returns early, or throws if `step` is
-  /// 0.
+  /// fails gets a warning and no score. On SIGINT or SIGTERM, returns early. At step 0, a signal
+  /// or a clip that cannot be scored throws `oasis::Error` instead.
   virtual SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                           const ValidationRecord& record) = 0;
 

@@ -120,7 +120,9 @@ void Trainer::Loop::begin() {
     for (const auto& item : training_.optimizer().shard()) shard_bytes += item.second.nbytes();
     report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world(),
                      validator_.plan_evaluation(training_));
-    reporter_.begin(state_.step);
+    reporter_.begin(state_.step, [this](const std::string& name, double value) {
+      return validator_.will_repeat(state_.step, name, value);
+    });
   }
   training_.start_loader(state_.step);
   reporter_.set_paused(true);
@@ -245,7 +247,8 @@ DryRun Trainer::Loop::dry_run() try {
           total / static_cast<double>(config_.steps),
           total,
           training_.peak_memory(),
-          finite};
+          finite,
+          validator_.evaluated_frames()};
 } catch (const DataFailure& failure) {
   std::rethrow_exception(failure.cause);
 }

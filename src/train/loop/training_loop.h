@@ -12,6 +12,8 @@ struct DryRun {
   double step_seconds = 0, total_seconds = 0;
   std::int64_t peak_bytes = 0;  ///< the peak VRAM, or the peak RAM when training on the CPU
   bool finite = true;           ///< false if a loss or gradient was NaN or infinite
+  /// The frames of all test sets. Their evaluation is not part of `total_seconds`.
+  std::int64_t evaluated_frames = 0;
 };
 
 /// The training loop behind `Trainer`; see that class for the public functions. It decides when to

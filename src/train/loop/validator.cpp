@@ -3,6 +3,7 @@
 #include <ATen/core/grad_mode.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "core/files/rename_path.h"
 #include "core/interrupt.h"
@@ -59,6 +60,19 @@ bool Validator::is_missing(std::int64_t step) const {
                              ? scores(step).last.has_value()
                              : record_.latest && record_.latest->step == step;
   return validation_ && is_due(step) && comm_.all_gather(is_scored ? 0 : 1).front() == 1;
+}
+
+bool Validator::will_repeat(std::int64_t step, const std::string& name, double value) const {
+  if (!is_due(step)) return false;
+  if (name.starts_with("validation/")) {
+    return validation_ && (!record_.latest || record_.latest->step != step);
+  }
+  if (!test_sets_ || !name.starts_with("evaluation/")) return false;
+  const std::string key = name.substr(name.find('/') + 1);
+  const std::optional<ModelScore> latest = record_.of_set(key.substr(0, key.find('/'))).latest;
+  // The log rounds to nine digits. A different value is from other clips.
+  return !latest || latest->step != step || !latest->values.contains(key) ||
+         std::abs(latest->values.at(key) - value) > 1e-8 * std::abs(value);
 }
 
 void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t step) {
@@ -134,6 +148,12 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
       if (!is_repeat || !history.latest->values.contains(key)) row["evaluation/" + key] = value;
     }
     reporter.add_evaluation(score.step, row);
+    if (history.latest && !history.latest->set.matches(score.set)) {
+      log::info(
+          "step {}: the clips of {} or their settings have changed, so its earlier scores are not "
+          "comparable",
+          score.step, name);
+    }
     history.add(score);
   }
 }

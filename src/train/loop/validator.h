@@ -43,6 +43,9 @@ class Validator {
   bool is_due(std::int64_t step) const;
   /// Whether a validation is due at `step`, but there is no score for it.
   bool is_missing(std::int64_t step) const;
+  /// Whether a score that was logged at the resumed `step` will be computed and logged again,
+  /// because the run was killed before the checkpoint recorded it.
+  bool will_repeat(std::int64_t step, const std::string& name, double value) const;
 
   /// Records the start model's scores as step 0. The start model is never saved as `best/`.
   void validate_start(TrainStep& training, Reporter& reporter);
@@ -54,6 +57,8 @@ class Validator {
   /// Plans the evaluation's memory use (`TestSets::plan`), and returns the disk space in bytes for
   /// the upscaled clips. Returns 0 if there are no test sets.
   std::int64_t plan_evaluation(TrainStep& training);
+  /// The number of frames that one evaluation upscales, or 0 if there are no test sets.
+  std::int64_t evaluated_frames() const { return test_sets_ ? test_sets_->frames() : 0; }
   /// Whether a test set has no score for `step`.
   bool lacks_evaluation(std::int64_t step) const;
   /// Evaluates the test sets that have no score for `step`. Returns the number of a signal that any

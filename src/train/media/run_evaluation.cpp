@@ -205,12 +205,16 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   // and a run resumed from a later step would never evaluate the start model.
   if (step == 0) throw_if_interrupted();
   if (!problem.empty() && pending_signal() == 0) {
-    log::warn("step {} is not evaluated, and training continues: {}", step, problem);
+    log::warn("step {} is not evaluated, and training continues: {}", step,
+              with_key_names(problem));
   }
   SetScores scores;
   for (std::size_t n = 0; n < results.size(); ++n) {
     const EvaluatedSet& set = evaluator_.sets()[indices[n]];
-    const auto& [means, paper, failure] = results[n];
+    const auto& [means, paper, failure, is_clip_at_fault] = results[n];
+    if (step == 0 && is_clip_at_fault) {
+      throw Error(ExitCode::unreadable_input, "evaluation.datasets: " + with_key_names(failure));
+    }
     if (!failure.empty()) {
       log::warn("step {}: {} gets no score: {}", step, set.name, with_key_names(failure));
       continue;

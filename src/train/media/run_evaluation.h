@@ -36,6 +36,7 @@ class RunEvaluation final : public TestSets {
   std::int64_t disk_bytes() const { return disk_bytes_.value_or(0); }
 
   std::int64_t plan(const MakeUpscaler& make_model) override;
+  std::int64_t frames() const override { return evaluator_.frames(); }
   bool are_scored(const ValidationRecord& record, std::int64_t step) const override;
   SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                   const ValidationRecord& record) override;

@@ -26,14 +26,22 @@ constexpr const char* kHeader = "step,name,value";
 /// A run that starts from scratch keeps nothing, not even the validation of step 0.
 std::int64_t last_kept_step(std::int64_t resumed_at) { return resumed_at > 0 ? resumed_at : -1; }
 
-/// The length of the whole lines up to the first one of a later step; 0 if there is no such file.
-std::uint64_t lines_until(const fs::path& path, std::int64_t last_step) {
+/// The length of the whole lines up to the first one of a later step, less the last lines of
+/// `last_step` that `will_repeat` selects; 0 if there is no such file.
+std::uint64_t lines_until(const fs::path& path, std::int64_t last_step,
+                          const LogFilter& will_repeat) {
   std::ifstream stream(path, std::ios::binary);
-  std::uint64_t length = 0;
-  for (std::string line; std::getline(stream, line) && !stream.eof(); length += line.size() + 1) {
-    if (length == 0 ? line != kHeader : std::atoll(line.c_str()) > last_step) break;
+  std::uint64_t length = 0, kept = 0;
+  for (std::string line; std::getline(stream, line) && !stream.eof();) {
+    const std::int64_t step = std::atoll(line.c_str());
+    if (length == 0 ? line != kHeader : step > last_step) break;
+    length += line.size() + 1;
+    const std::size_t name = line.find(',') + 1, value = line.rfind(',') + 1;
+    const bool repeats = step == last_step && will_repeat &&
+                         will_repeat(line.substr(name, value - name - 1), std::atof(&line[value]));
+    if (!repeats) kept = length;
   }
-  return length;
+  return kept;
 }
 
 // Steps and values; of a long run means over equal stretches, so that the page stays small.
@@ -71,8 +79,10 @@ Json newest_pictures(const fs::path& output) {
 
 }  // namespace
 
-TrainingLog::TrainingLog(const fs::path& output, std::int64_t resumed_at)
-    : csv_(output / "log.csv", lines_until(output / "log.csv", last_kept_step(resumed_at))),
+TrainingLog::TrainingLog(const fs::path& output, std::int64_t resumed_at,
+                         const LogFilter& will_repeat)
+    : csv_(output / "log.csv",
+           lines_until(output / "log.csv", last_kept_step(resumed_at), will_repeat)),
       events_(output / "tensorboard", last_kept_step(resumed_at)) {
   if (fs::file_size(output / "log.csv") == 0) csv_.write(std::string(kHeader) + "\n");
   csv_.flush();

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -18,12 +19,17 @@ using LogRow = std::map<std::string, double>;
 /// Steps and values of one name, in order of steps.
 using Curve = std::vector<std::pair<std::int64_t, double>>;
 
+/// Selects logged values by their name and value.
+using LogFilter = std::function<bool(const std::string& name, double value)>;
+
 /// The numbers of a run in `log.csv` (step, name, value: one a line) and as TensorBoard events. A
 /// resumed run goes on in the same file; lines after the step it goes on from are dropped.
 class TrainingLog {
  public:
-  /// Throws `oasis::Error` if the folder cannot be written.
-  TrainingLog(const std::filesystem::path& output, std::int64_t resumed_at);
+  /// Also drops the last lines of step `resumed_at` from log.csv, as far back as `will_repeat`
+  /// selects them. Throws `oasis::Error` if the folder cannot be written.
+  TrainingLog(const std::filesystem::path& output, std::int64_t resumed_at,
+              const LogFilter& will_repeat = {});
   void add(std::int64_t step, const LogRow& row);
   /// Retries what `add` could not write, as on a full disk.
   void flush();

@@ -198,8 +198,24 @@ TEST_F(EvaluatedModels, RunningOutOfMemoryCostsTheScoreAndKeepsTheTiles) {
     };
   };
   EXPECT_THAT(train_custom(),
-              ::testing::ContainsRegex("warning: step 2 is not evalu.*out of memory"));
+              ::testing::ContainsRegex("warning: step 2: set gets no score: out of memory"));
   EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 3));
+}
+
+TEST_F(EvaluatedModels, OneSetsFailureLeavesTheOtherSetsScoreAndBest) {
+  make_test_set(folder_ / "first");
+  bool fails = false;
+  extensions_.on_step = [&](StepInfo& /*info*/) {
+    fails = true;
+    latest_->on_evaluation = [&] {
+      if (std::exchange(fails, false)) throw std::runtime_error("too large");
+    };
+  };
+  EXPECT_THAT(
+      train_custom({fmt::format("evaluation.datasets=[{0}/first, {0}/set]", folder_.string())}),
+      ::testing::ContainsRegex("step 1: first gets no score: [^\n]*too large"));
+  EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2, 3));
+  EXPECT_TRUE(exists(folder_ / "run/best"));
 }
 
 TEST_F(EvaluatedModels, AFullDiskCostsTheScore) {

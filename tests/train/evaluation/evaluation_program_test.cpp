@@ -23,9 +23,11 @@ class EvaluationProgram : public SavedRuns {
 
 TEST_F(EvaluationProgram, WhatCannotBeScoredIsRefusedBeforeTheFirstStepAndByPlan) {
   expect(0, "mkdir real && cp -r UDM10/LQ real && cp -r UDM10 unpaired && rm unpaired/LQ/b.mkv");
+  expect(0, "cp -r UDM10 cut && truncate -s -2000 cut/GT/a.mkv");
   const std::map<std::string, std::pair<int, std::string>> refusals = {
       {"evaluation.datasets=absent", {2, "absent  evaluation.datasets"}},
       {"evaluation.datasets=unpaired", {3, "has no LQ clip named b"}},
+      {"evaluation.datasets=cut", {3, "GT/a.mkv is damaged"}},
       {"evaluation.datasets=real", {2, "real has no ground truth"}},
       {"evaluation.metrics=psrn", {2, "evaluation.metrics: unknown metric"}},
       {"evaluation.metrics=dover", {2, "oasis-models get dover"}},
@@ -65,7 +67,8 @@ TEST_F(EvaluationProgram, AScoreSelectsBestUntilItsFramesChange) {
   EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2, 3));
   EXPECT_EQ(expect(0, "ls -d run/best*"), "run/best\n");
 
-  evaluate(options + "--set train.steps=3 --set evaluation.frames=0:5");
+  EXPECT_THAT(evaluate(options + "--set train.steps=3 --set evaluation.frames=0:5"),
+              ::testing::HasSubstr("step 3: the clips of UDM10 or their settings have changed"));
   EXPECT_EQ(expect(0, "ls -d run/best*"), "run/best\nrun/best-before-3\n");
   EXPECT_THAT(read_file("result.json"), ::testing::HasSubstr("\"comparison\":null"));
   EXPECT_THAT(read_file("run/report.html"), ::testing::Not(::testing::HasSubstr("\"paper\":")));
@@ -115,6 +118,28 @@ TEST_F(EvaluationProgram, AnInterruptedEvaluationIsMadeUpOnTwoRanks) {
     return read_curves(folder_ / run).at("evaluation/UDM10/psnr_rgb");
   };
   EXPECT_THAT(curve("run"), ::testing::ElementsAre(curve("whole").at(2), curve("whole").at(3)));
+}
+
+TEST_F(EvaluationProgram, AResumeRepairsTheLogAndTheClipsOfAKilledEvaluation) {
+  evaluate("--set train.steps=1");
+  evaluate("--set evaluation=off");
+  // The run was killed after it had logged a score, but before its checkpoint recorded that.
+  expect(0, "echo 2,evaluation/UDM10/psnr_rgb,20 >> run/log.csv");
+  expect(0, "truncate -s 100 run/evaluation/UDM10/a.mkv");
+  evaluate("");
+  EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2));
+  EXPECT_NE(read_curves(folder_ / "run").at("evaluation/UDM10/psnr_rgb").back().second, 20);
+}
+
+TEST_F(EvaluationProgram, TheEvaluatorsNotesAreLogged) {
+  make_clip("UDM10/GT/a.mkv",
+            "-y -f lavfi -i testsrc2=size=64x64 -frames:v 5 -c:v ffv1 -pix_fmt bgr0");
+  EXPECT_THAT(evaluate(""), ::testing::ContainsRegex("UDM10/a: [^\n]*only 5 are scored"));
+}
+
+TEST_F(EvaluationProgram, ADryRunCountsTheEvaluatedFrames) {
+  EXPECT_THAT(evaluate("--dry-run"),
+              ::testing::ContainsRegex("without [^\n]*evaluation.\nevaluated frames +12 "));
 }
 
 TEST(EvaluationVerdict, TheMarginFollowsTheMetricAndNotTheSetsName) {
