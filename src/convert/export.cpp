@@ -18,6 +18,7 @@
 #include "model/model_files.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/model_description.h"
+#include "model/private_names.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/error.h"
@@ -81,7 +82,7 @@ checkpoint::WriteOptions writing_of(const ExportOptions& options) {
 
 /// Other programs ignore the file, so the user has to know.
 void export_head_map(const nn::HeadMap& map, const fs::path& folder) {
-  nn::write_head_map(folder / "head_map.yaml", map);
+  nn::write_head_map(folder / "head_map.yaml", model::without_clip_names(map));
   log::warn(
       "the DiT's output depends on its head map, which is in head_map.yaml; in diffusers, apply "
       "it with oasis_vsr.diffusers.apply_head_map (docs/python.md)");

@@ -21,6 +21,7 @@
 #include "model/oasis/average_weights.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/oasis_model.h"
+#include "model/stated_settings.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "trainable/legacy_facts.h"
@@ -253,11 +254,10 @@ void require_usable_encoder(const fs::path& folder) {
 
 void update_hashes(const fs::path& folder) {
   const model::ModelCard card = model::ModelFolder(folder).card;
-  if (card.network.empty()) {
-    model::write_model_description(folder, model::read_model_description(folder));
-  } else {
-    model::write_model_card(folder, card);
-  }
+  // head_map.yaml is not rewritten, because stored work identifies the model by its hash.
+  model::write_model_card(
+      folder, card,
+      card.network.empty() ? model::settings_text(model::read_model_description(folder)) : "");
   log::info("{}: updated the hashes in model.yaml", folder.string());
 }
 

@@ -11,6 +11,7 @@
 #include "core/files/stand_in.h"
 #include "core/files/write_file.h"
 #include "model/custom/custom_folder.h"
+#include "model/private_names.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -106,6 +107,7 @@ ModelFolder ModelFolder::without_files(const std::string& family) {
 
 void write_model_card(const std::filesystem::path& folder, ModelCard card,
                       const std::string& architecture) {
+  card.provenance = without_teacher_path(card.provenance);
   card.files.clear();
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     if (entry.path().extension() == ".safetensors") {

@@ -3,7 +3,6 @@
 #include <ATen/Functions.h>
 #include <ATen/TensorOperators.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -32,8 +31,8 @@ std::string pattern_label(const std::string& name) {
 }
 
 std::string describe_origin(const std::string& model, const std::vector<std::string>& clips) {
-  return utf8_name(
-      fmt::format("found with the weights of {} on {}", model, fmt::join(clips, ", ")));
+  return utf8_name(fmt::format("routed with the weights of {} on {} clip{}", model, clips.size(),
+                               clips.size() == 1 ? "" : "s"));
 }
 
 std::vector<double> pattern_costs(const ScoreOptions& options,

@@ -40,7 +40,8 @@ nn::HeadMap make_head_map(const at::Tensor& scores, const nn::AttentionWindow& w
 /// A pattern's name in sentences and plots: "intra-frame" for "intra", otherwise its name.
 std::string pattern_label(const std::string& name);
 
-/// Returns the note for a head map, which says which model and clips were scored.
+/// Returns the note for a head map, with the model that was scored and the number of clips. It
+/// omits their names, because the map is shared with the model.
 std::string describe_origin(const std::string& model, const std::vector<std::string>& clips);
 
 /// The FLOPs of each of `options.patterns` as a fraction of those of global attention, both summed

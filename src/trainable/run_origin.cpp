@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <array>
 #include <fstream>
-#include <iterator>
 
 #include "core/files/file_hash.h"
 #include "model/family.h"
 #include "model/model_files.h"
 #include "model/oasis/model_description.h"
+#include "model/private_names.h"
+#include "nn/attention/head_map_text.h"
 
 namespace oasis::train {
 
@@ -73,14 +74,18 @@ HashCache own_start_hashes(const fs::path& output) {
 RunOrigin run_origin(const ModelRecipe& recipe, const fs::path& output) {
   if (recipe.start.empty()) return {};
   const fs::path start = fs::canonical(recipe.start);
-  RunOrigin origin{start, fs::relative(start, fs::current_path() / output),
-                   identity_of(model::model_at(start)), recipe.head_map, ""};
+  const model::ModelFolder folder = model::model_at(start);
+  RunOrigin origin{start, fs::relative(start, fs::current_path() / output), identity_of(folder),
+                   recipe.head_map, ""};
   const std::string map =
       recipe.head_map == "start" ? (start / "head_map.yaml").string() : recipe.head_map;
-  if (!map.empty() && !is_named_head_map(map)) {
-    std::ifstream file(map);
-    origin.head_map = kSavedHeadMap;
-    origin.head_map_text.assign(std::istreambuf_iterator<char>(file), {});
+  if (map.empty() || is_named_head_map(map)) return origin;
+  origin.head_map = kSavedHeadMap;
+  if (folder.card.family == "oasis" && fs::exists(map)) {
+    // A checkpoint can stand in for the run's model/ only if both have the same head map.
+    const model::WanDitConfig dit = model::read_model_description(folder).dit;
+    origin.head_map_text = nn::head_map_text(
+        model::without_clip_names(nn::read_head_map(map, dit.layers, dit.num_heads)));
   }
   return origin;
 }
@@ -92,7 +97,7 @@ std::string saved_head_map(const RunOrigin& origin, const fs::path& checkpoint) 
 std::string run_provenance(std::int64_t step, int stage, const std::string& start,
                            const std::string& teacher) {
   return fmt::format("trained by oasis-train: {} steps of stage {} from {}{}", step, stage, start,
-                     teacher.empty() ? "" : ", taught by " + teacher);
+                     teacher.empty() ? "" : ", taught by " + model::teacher_name(teacher));
 }
 
 }  // namespace oasis::train

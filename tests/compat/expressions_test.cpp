@@ -39,8 +39,8 @@ TEST_P(Expressions, AreFoundAgainFromTheStoredStatistics) {
       succeeds("oasis-route --model run/model --videos clips --count 1 --frames 5 --crop 64x64 "
                "--out routing --device cpu --precision fp32 --patterns strided --rho 0.5 "
                "--define 'strided=dt % 2 == 0 and abs(dx) <= 1' --json report.json"));
-  EXPECT_EQ(read_file("routing/head_map.yaml"),
-            read_file(kept("expressions/routing/head_map.yaml")));
+  EXPECT_EQ(without_note(read_file("routing/head_map.yaml")),
+            without_note(read_file(kept("expressions/routing/head_map.yaml"))));
   EXPECT_EQ(nlohmann::json::parse(read_file("report.json")).at("videos_from_earlier_run"), 1);
 }
 

@@ -139,15 +139,12 @@ TEST_P(Files, ARoutingIsGoneOnWithAndGivesTheSameMap) {
   options.clip.crop_width = options.clip.crop_height = 64;
   options.device = "cpu";
   options.precision = "fp32";
-  std::string map = read_file(options.out / "head_map.yaml");
-  if (map.find("note:") == std::string::npos) {  // the note was added in 2a1c1b8
-    map.insert(map.find("layers:"), "note: 'found with the weights of small on one.mkv'\n");
-  }
+  const std::string map = without_note(read_file(options.out / "head_map.yaml"));
   EXPECT_EQ(route(options).from_earlier_run, 1);
-  EXPECT_EQ(read_file(options.out / "head_map.yaml"), map);
+  EXPECT_EQ(without_note(read_file(options.out / "head_map.yaml")), map);
   fs::remove_all(options.out / "statistics");
   EXPECT_EQ(route(options).from_earlier_run, 0);
-  EXPECT_EQ(read_file(options.out / "head_map.yaml"), map);
+  EXPECT_EQ(without_note(read_file(options.out / "head_map.yaml")), map);
 }
 
 TEST_P(Files, ConfigurationsAreUnderstood) {

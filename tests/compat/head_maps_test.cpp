@@ -27,7 +27,8 @@ TEST_P(HeadMaps, WithParametersAreFoundAgainFromTheStoredStatistics) {
       succeeds("oasis-route --model run/model --videos clips --count 1 --frames 5 --crop 64x64 "
                "--out windows --device cpu --precision fp32 --patterns window:1x1x3,window:3x3x3 "
                "--budget 0.3"));
-  EXPECT_EQ(read_file(folder_ / "windows/head_map.yaml"), read_file(kept("windows/head_map.yaml")));
+  EXPECT_EQ(without_note(read_file(folder_ / "windows/head_map.yaml")),
+            without_note(read_file(kept("windows/head_map.yaml"))));
   EXPECT_EQ(std::distance(fs::directory_iterator(folder_ / "windows/statistics"), {}), 1)
       << "the clip was scored again under another key";
 }

@@ -42,6 +42,12 @@ inline std::vector<std::string> releases_with(const std::string& name) {
 /// Names each instance of a test after its release.
 inline std::string commit_of(const testing::TestParamInfo<std::string>& info) { return info.param; }
 
+/// Returns the text of a head map without its note, whose wording differs between releases.
+inline std::string without_note(std::string map) {
+  const std::size_t note = map.find("note:");
+  return note == std::string::npos ? map : map.erase(note, map.find('\n', note) + 1 - note);
+}
+
 /// A fixture with the files that a release wrote (README.md) and a temporary folder.
 class Released : public test::FolderTest, public testing::WithParamInterface<std::string> {
  protected:

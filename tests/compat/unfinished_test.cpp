@@ -39,7 +39,7 @@ TEST_P(Unfinished, ARunFromWanMiniResumes) {
   ASSERT_TRUE(succeeds("oasis-convert pack mini step2"));
   EXPECT_EQ(said().find("mini/start, unchanged") != std::string::npos, !has_hashes_of_start())
       << said();
-  EXPECT_EQ(read_file("step2/head_map.yaml"), read_file("mini/head_map.yaml"));
+  EXPECT_EQ(read_file("step2/head_map.yaml"), without_note(read_file("mini/head_map.yaml")));
   expect_released_losses("mini");
 }
 

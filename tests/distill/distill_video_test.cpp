@@ -82,6 +82,17 @@ class DistillVideo : public ::testing::Test {
   LikeOptions like_{"bicubic", folder_ / "start", LearningPlan{20, 40}};
 };
 
+TEST_F(DistillVideo, AStudentNamesNeitherTheVideoNorAPath) {
+  like_.teacher = test::source_dir() + "/models/oasis-student";
+  const fs::path student = learn();
+  EXPECT_THAT(test::read_file(student / "model.yaml"), ::testing::HasSubstr("by oasis-student"));
+  for (const auto& file : fs::directory_iterator(student)) {
+    const std::string bytes = test::read_file(file.path());
+    EXPECT_EQ(bytes.find(folder_.string()), std::string::npos) << file.path();
+    EXPECT_EQ(bytes.find("sample.mp4"), std::string::npos) << file.path();
+  }
+}
+
 TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
   jobs::FileOptions video = job_;
   video.model = [this](const jobs::DistillationJob& job) { return distill_video(job, like_); };

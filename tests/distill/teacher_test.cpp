@@ -82,7 +82,8 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   EXPECT_NE(said().find("oasis-data pack"), std::string::npos) << said();
   ASSERT_EQ(shell(test::forked("oasis-train") + settings + samples), 0) << said();
   const model::ModelFolder student(folder_ / "run/model");
-  EXPECT_NE(student.card.provenance.find("taught by " + teacher.string()), std::string::npos);
+  EXPECT_TRUE(student.card.provenance.ends_with("taught by " + teacher.filename().string()))
+      << student.card.provenance;
   EXPECT_EQ(model::load_clip_model(student.path, {})->upscale(lq).size(3), 64);
 }
 

@@ -106,7 +106,9 @@ TEST_F(RouteProgram, WritesAMapThatTheModelTakes) {
   EXPECT_EQ(count_heads(map, "global"), 2);
   EXPECT_EQ(map.videos, 5);
   EXPECT_EQ(map.score, "forward_floor");
-  EXPECT_NE(map.note.find("clip0, clip1, clip2, clip3, clip4"), std::string::npos) << map.note;
+  EXPECT_TRUE(map.note.ends_with(" on 5 clips")) << map.note;
+  EXPECT_EQ(text_of(folder_ / "out/head_map.yaml").find("clip0"), std::string::npos);
+  EXPECT_NE(text_of(folder_ / "out/videos.txt").find("clip0"), std::string::npos);
   const auto report = nlohmann::json::parse(text_of(folder_ / "report.json"));
   EXPECT_EQ(report.at("heads").at("global"), 2);
   EXPECT_EQ(report.at("stability").at("videos_per_subset"), 2);

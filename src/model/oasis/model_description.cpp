@@ -8,6 +8,7 @@
 #include "model/model_files.h"
 #include "model/oasis/projector.h"
 #include "model/parameters.h"
+#include "model/private_names.h"
 #include "model/stated_settings.h"
 #include "model/tiles.h"
 #include "nn/attention/read_window.h"
@@ -124,7 +125,7 @@ std::string architecture_text(const ModelDescription& about) {
 void write_model_description(const std::filesystem::path& folder, ModelDescription about) {
   if (about.head_map) {
     require_fit(*about.head_map, about.dit);
-    nn::write_head_map(folder / "head_map.yaml", *about.head_map);
+    nn::write_head_map(folder / "head_map.yaml", without_clip_names(*about.head_map));
   }
   write_model_card(folder, about, settings_text(about));
 }
