@@ -155,8 +155,10 @@ void export_lora(const model::ModelFolder& source, bool raw, const ExportOptions
   if (folder) {
     export_changed_parts(source, lora, raw, options, folder->path() / kExportedParts);
   } else if (const auto parts = train::changed_parts(lora); !parts.empty()) {
-    log::warn("{}: a single file holds only the LoRA; export to a folder to keep the run's {}",
-              options.out.string(), fmt::join(parts, ", "));
+    log::warn(
+        "{}: a single file holds only the LoRA. For oasis-convert merge, export to a folder, which "
+        "keeps the run's {}",
+        options.out.string(), fmt::join(parts, ", "));
   }
   log::info("{}: LoRA for {} layers, with its scale folded into B", options.out.string(),
             lora.factors.size() / 2);

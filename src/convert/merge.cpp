@@ -41,6 +41,7 @@ class Merger {
 
   void run() {
     check_strength();
+    if (!lora_.run) require_other_parts();
     if (!is_start_ && merged_strength_ == 0) warn_of_other_start();
     StagedFolder folder(options_.out);
     if (lora_.run && merged_strength_ == 0) {
@@ -60,7 +61,7 @@ class Merger {
     add_licence(lora_.run ? lora_.run->card.licence : recorded(train::kLoraLicence));
     model::write_model_description(folder.path(), about_);
     if (lora_.run) require_usable_encoder(folder.path());
-    if (merged_strength_ == 0) warn_of_missing_parts(folder.path());
+    if (lora_.run && merged_strength_ == 0) warn_of_missing_parts(folder.path());
     folder.finish();
     log::info("{}: {} with {} adapted layers, at strength {:.3g}", options_.out.string(),
               about_.name, lora_.raw.factors.size() / 2, merged_strength_ + options_.strength);
@@ -153,19 +154,30 @@ class Merger {
                                  about_.licence.empty() ? "not stated" : about_.licence, licence);
   }
 
-  void warn_of_missing_parts(const model::ModelFolder& merged) const {
-    const std::vector<std::string> changed = train::changed_parts(lora_.raw);
-    if (!lora_.run && changed.empty()) return;
-    std::vector<std::string> parts = train::missing_parts(lora_.raw, merged);
-    std::erase_if(parts, [&](const std::string& part) {
-      return !lora_.run && std::ranges::count(changed, part) == 0;
-    });
+  /// Refuses to add a single LoRA file to a model that lacks the other parts that the LoRA's run
+  /// changed. Weakening or removing the LoRA does not need them.
+  void require_other_parts() const {
+    std::vector<std::string> parts = train::changed_parts(lora_.raw);
+    const bool adds = options_.strength > 0 && merged_strength_ + options_.strength > 0;
+    if (!adds || parts.empty()) return;
+    const std::vector<std::string> missing = train::missing_parts(lora_.raw, source_);
+    std::erase_if(parts, [&](const auto& part) { return std::ranges::count(missing, part) == 0; });
     if (parts.empty()) return;
-    log::warn("{} differs from the model of the LoRA's run in its {}: {}", options_.out.string(),
-              fmt::join(parts, ", "),
-              lora_.run ? "check that --model is the run's start, and that --lora is complete"
-                        : "a single file holds only the LoRA; pass the run, or the folder that "
-                          "oasis-convert export --lora makes of it, as --lora");
+    throw Error(
+        ExitCode::usage,
+        fmt::format("{} holds only the LoRA, but its run also changed the {}, which {} "
+                    "lacks. As --lora, pass the run, or the folder that oasis-convert "
+                    "export --lora --model RUN --out FOLDER writes",
+                    options_.lora.string(), fmt::join(parts, ", "), options_.model.string()));
+  }
+
+  void warn_of_missing_parts(const model::ModelFolder& merged) const {
+    const std::vector<std::string> parts = train::missing_parts(lora_.raw, merged);
+    if (parts.empty()) return;
+    log::warn(
+        "{} differs from the model of the LoRA's run in its {}: check that --model is the run's "
+        "start, and that --lora is complete",
+        options_.out.string(), fmt::join(parts, ", "));
   }
 
   /// Merges a single LoRA file into the model that it was trained on, and writes the result to

@@ -165,8 +165,13 @@ TEST_F(SharingLora, ASingleFileNamesWhatItLacks) {
   train("base", "one", {.other_parts = true});
   const auto parts = has("decoder, head map, projector, sigma, timestep");
   EXPECT_THAT(convert("export --lora --model one --out one.safetensors"), parts);
-  EXPECT_THAT(merge("base", "one.safetensors", "a"), parts);
-  EXPECT_THAT(merge("base", "one/dit_lora.safetensors", "b"), parts);
+  const auto refusal = testing::AllOf(parts, has("export --lora --model RUN --out FOLDER"));
+  EXPECT_THAT(merge("base", "one.safetensors", "no", 2), refusal);
+  EXPECT_THAT(merge("base", "one/dit_lora.safetensors", "--strength 0.5 no", 2), refusal);
+  EXPECT_EQ(merge("base", "one.safetensors", "--strength -0.5 negative"), "");
+  EXPECT_THAT(merge("negative", "one.safetensors", "--strength 1.5 no", 2), refusal);
+  EXPECT_EQ(merge("negative", "one.safetensors", "--strength 0.5 restored"), "");
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "no"));
   EXPECT_EQ(merge("base", "one", "--strength 0 parts"), "");
   EXPECT_EQ(merge("parts", "one.safetensors", "whole"), "");
   expect_same_model("whole", "one");
@@ -302,7 +307,7 @@ TEST_F(SharingLora, MistakesAreNamed) {
   ASSERT_EQ(shell("rm sent/oasis/decoder.safetensors"), 0);
   EXPECT_THAT(merge("base", "sent", "no", 3), has("decoder.safetensors"));
   ASSERT_EQ(shell("rm -r sent/oasis"), 0);
-  EXPECT_THAT(merge("base", "sent", "b"), has("holds only the LoRA"));
+  EXPECT_THAT(merge("base", "sent", "no", 2), has("holds only the LoRA"));
   EXPECT_FALSE(std::filesystem::exists(folder_ / "no"));
 }
 

@@ -179,7 +179,7 @@ TEST_F(Adapters, ConversionsKeepItOrRefuse) {
     std::filesystem::remove_all(folder_ / "out");
     return shell(test::forked("oasis-convert " + command));
   };
-  train("other", {"lora.rank=2", "seed=1"});
+  train("other", {"lora.rank=2", "seed=1", "projector=frozen"});
   for (const char* command : {"pack run out --precision bf16", "average --out out run run",
                               "student --model run out --widths 8,8,8,8",
                               "merge --model run --lora other/model/dit_lora.safetensors out",

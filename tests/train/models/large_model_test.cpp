@@ -78,11 +78,11 @@ TEST_F(LargeModel, MergingHoldsOneTensorAtATime) {
     std::map<std::string, double> bytes = {{"weights", make_start(layers, 384)}};
     bytes["run/model"] = peak_anonymous_bytes("oasis-train --config lora.yaml", "run/model");
     EXPECT_TRUE(std::filesystem::exists(folder_ / "run/best/dit.safetensors"));
-    for (const auto& [result, command] : std::map<std::string, std::string>{
-             {"packed", "pack " + checkpoint},
-             {"merged", "merge --model start --lora run/model/dit_lora.safetensors"},
-             {"mean", "average run/model " + checkpoint},
-             {"exported", "export --model " + checkpoint}}) {
+    for (const auto& [result, command] :
+         std::map<std::string, std::string>{{"packed", "pack " + checkpoint},
+                                            {"merged", "merge --model start --lora run/model"},
+                                            {"mean", "average run/model " + checkpoint},
+                                            {"exported", "export --model " + checkpoint}}) {
       bytes[result] =
           peak_anonymous_bytes(fmt::format("oasis-convert {} --out {}", command, result), result);
     }
