@@ -56,8 +56,15 @@ constexpr const char* kConvertExamples = R"(Examples:
   oasis-convert clip RN50.pt weights/clip_iqa.safetensors
   oasis-convert verify my-model)";
 
+void require_folder_name(const std::string& out) {
+  convert::refuse_weight_file_name(
+      out, "give a name for the model folder. oasis-convert export writes single files");
+}
+
 CLI::Option* add_out(CLI::App& command, fs::path& out) {
-  return command.add_option("OUT,--out,--output", out, "Model folder to create")->required();
+  return command.add_option("OUT,--out,--output", out, "Model folder to create")
+      ->required()
+      ->each(require_folder_name);
 }
 
 CLI::Option* add_stored_precision(CLI::App& command, std::string& precision) {
@@ -357,7 +364,8 @@ int run(int argc, char** argv) {
       ->expected(-2);
   average->add_option("--out,--output", out, "Model folder to create")
       ->option_text("FOLDER")
-      ->required();
+      ->required()
+      ->each(require_folder_name);
   add_pack(
       *app.add_subcommand(
           "pack", "Package a model for distribution: EMA weights, without LoRA files"),

@@ -198,6 +198,7 @@ void export_weights(const ExportOptions& options) {
   }
   std::optional<StagedFolder> folder;
   if (options.out.extension() != ".safetensors") {
+    refuse_weight_file_name(options.out, "pass --out NAME.safetensors, or the name of a folder");
     folder.emplace(options.out);
   } else {
     refuse_to_replace(options.out);

@@ -22,7 +22,8 @@ struct ExportOptions {
 
 /// The transformer of a model folder as other programs read it; a folder gets its adapter, its head
 /// map and `kExportedParts` too. Of a network that sees single frames the file that its published
-/// program reads. `oasis::Error` (usage) if `out` is there already.
+/// program reads. `oasis::Error` (usage) if `out` is there already, or is named like a
+/// file of another format.
 void export_weights(const ExportOptions& options);
 
 }  // namespace oasis::convert

@@ -11,6 +11,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
+#include "config/words.h"
 #include "convert/shared_lora.h"
 #include "core/files/staged_folder.h"
 #include "core/precision.h"
@@ -250,6 +251,15 @@ void require_usable_encoder(const fs::path& folder) {
       about.decoder->make_encoder(about.vae, at::TensorOptions(at::kMeta))->parameters(),
       model::read_weights(folder, "vae_encoder.safetensors"),
       "a light decoder can be combined only with the published Wan encoder");
+}
+
+void refuse_weight_file_name(const fs::path& out, std::string_view advice) {
+  const std::string extension = config::small_letters(out.extension().string());
+  for (const char* known : {".safetensors", ".pth", ".pt", ".ckpt", ".onnx", ".bin", ".gguf"}) {
+    if (extension != known) continue;
+    throw Error(ExitCode::usage, fmt::format("{}: this command cannot write a {} file; {}",
+                                             out.string(), out.extension().string(), advice));
+  }
 }
 
 void update_hashes(const fs::path& folder) {

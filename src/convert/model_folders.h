@@ -76,6 +76,10 @@ void copy_all_but_dit(const model::ModelFolder& from, const std::filesystem::pat
 /// encoder does not have the shape that model.yaml implies.
 void require_usable_encoder(const std::filesystem::path& folder);
 
+/// Throws `oasis::Error` (usage), ending in `advice`, if the folder `out` that is to be created has
+/// the extension of a weight file, such as .pth.
+void refuse_weight_file_name(const std::filesystem::path& out, std::string_view advice);
+
 /// Puts the hashes of a model folder's files as they are into its model.yaml.
 void update_hashes(const std::filesystem::path& folder);
 

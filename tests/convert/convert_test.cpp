@@ -317,6 +317,20 @@ TEST_F(Convert, ExportOfASmallNetworkHasThePublishedNames) {
   EXPECT_TRUE(run("export --model {}/small --out {}/small.pth").says("not as .pth or ONNX"));
 }
 
+TEST_F(Convert, NoFolderIsNamedLikeAWeightFile) {
+  ASSERT_EQ(run("init {}/v1.5").code, 0);
+  for (const std::string command :
+       {"export --model {}/v1.5 --out {}/x.pth", "export --model {}/v1.5 --out {}/x.pt",
+        "export --model {}/v1.5 --out {}/x.ckpt", "export --model {}/v1.5 --out {}/x.ONNX",
+        "pack {}/v1.5 {}/x.safetensors", "average {}/v1.5 {}/v1.5 --out {}/x.pth"}) {
+    const auto result = run(command);
+    EXPECT_EQ(result.code, 2) << command;
+    EXPECT_TRUE(result.says("cannot write a .")) << command;
+  }
+  EXPECT_EQ(std::distance(fs::directory_iterator(folder_), {}), 1);
+  EXPECT_EQ(run("export --model {}/v1.5 --out {}/wan2.1").code, 0);
+}
+
 TEST_F(Convert, ExportRefusesWhatIsNotThere) {
   make_nano();
   EXPECT_EQ(run("export --model {}/nano --weights ema --out {}/e.safetensors").code, 3);
