@@ -102,7 +102,8 @@ void FrameFilter::build(const AVFrame& frame) {
 }
 
 void FrameFilter::feed(AVFrame* frame) {
-  const int error = av_buffersrc_add_frame(in_, frame);
+  const int error =
+      frame != nullptr ? av_buffersrc_add_frame(in_, frame) : av_buffersrc_close(in_, end_, 0);
   if (error < 0 && error != AVERROR_EOF) {
     throw Error(fmt::format("a filter failed: {}", av_message(error)));
   }
@@ -125,7 +126,13 @@ void FrameFilter::push(AVFrame* frame) {
   if (!graph_) build(*frame);
   kind_ = kind;
   take_captions(*frame);
-  frame->pts = frame->best_effort_timestamp;
+  const bool is_timed = frame->best_effort_timestamp != AV_NOPTS_VALUE;
+  frame->pts = is_timed ? frame->best_effort_timestamp : end_;
+  std::int64_t duration = duration_of(*frame);
+  if (duration <= 0 && source_.frame_rate.num > 0) {
+    duration = av_rescale_q(1, av_inv_q(source_.frame_rate), source_.time_base);
+  }
+  end_ = av_sat_add64(frame->pts, std::max<std::int64_t>(duration, 1));
   feed(frame);
 }
 

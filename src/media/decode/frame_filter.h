@@ -64,6 +64,8 @@ class FrameFilter {
   AVFilterContext* out_ = nullptr;
   /// Format, size and colours of the frames that `graph_` takes.
   std::tuple<int, int, int, AVColorSpace, AVColorRange> kind_;
+  /// When the latest input frame ends. Filters such as `fps` need it to output their last frames.
+  std::int64_t end_ = 0;
   /// Frames flushed from the previous graph when the input format changed.
   std::deque<FrameHandle> earlier_;
   std::vector<std::uint8_t> captions_;  ///< closed captions not yet attached to an output frame

@@ -198,5 +198,13 @@ TEST_F(FrameFilterTest, APartOfFilteredVideoHasItsSound) {
   EXPECT_NEAR(std::stod(probe(at("part.mkv"), "format=duration")), 2, 0.05);
 }
 
+TEST_F(FrameFilterTest, TheFpsFilterKeepsTheLastFrameForItsWholeDuration) {
+  const std::string source = std::string(kMoving) + "25 -frames:v ";
+  EXPECT_EQ(read(make("ten.mp4", source + "10"), with("fps=25")).size(), 10U);
+  EXPECT_EQ(read(make("one.mkv", source + "1"), with("fps=50")).size(), 2U);
+  EXPECT_EQ(read(make("held.gif", source + "2 -final_delay 100"), with("fps=25")).size(), 26U);
+  EXPECT_EQ(read(make("untimed.h264", source + "10"), with("fps=50")).size(), 20U);
+}
+
 }  // namespace
 }  // namespace oasis::media
