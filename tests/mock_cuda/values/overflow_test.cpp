@@ -1,4 +1,4 @@
-// Tests the fp16 overflow guard of per-frame networks on a GPU, where it does not synchronise.
+// Tests the fp16 overflow guard of per-frame networks on a GPU.
 #include <ATen/ATen.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -55,9 +55,9 @@ class GpuOverflow : public testing::Test {
   std::int64_t waits_ = 0;
 };
 
-TEST_F(GpuOverflow, OnlyTheFirstClipIsWaitedFor) {
+TEST_F(GpuOverflow, EachClipIsWaitedForOnce) {
   for (int i = 0; i < 5; ++i) EXPECT_EQ(upscale(kSafe), kSafe / 2);
-  EXPECT_EQ(waits_, 1);
+  EXPECT_EQ(waits_, 5);
   EXPECT_EQ(model_->peak_bytes(1, 1, 1), 2);
   model_.reset();
   EXPECT_EQ(warnings(), "");
@@ -69,20 +69,11 @@ TEST_F(GpuOverflow, TheFirstClipIsComputedAgain) {
   EXPECT_THAT(warnings(), testing::HasSubstr("halving overflows in fp16; using fp32"));
 }
 
-TEST_F(GpuOverflow, LaterClipsShowTheInputUntilTheSwitch) {
+TEST_F(GpuOverflow, ALaterClipIsComputedAgainAndEndsTheWaits) {
   upscale(kSafe);
-  EXPECT_EQ(upscale(kOverflowing), kOverflowing);
-  upscale(kOverflowing);
-  EXPECT_EQ(upscale(kOverflowing), kOverflowing / 2);
-  EXPECT_EQ(waits_, 1);
-  EXPECT_THAT(warnings(), testing::HasSubstr("--precision fp32"));
-}
-
-TEST_F(GpuOverflow, InTheLastClipIsReported) {
-  upscale(kSafe);
-  upscale(kOverflowing);
-  model_.reset();
-  EXPECT_THAT(warnings(), testing::HasSubstr("halving overflowed in fp16"));
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(upscale(kOverflowing), kOverflowing / 2);
+  EXPECT_EQ(waits_, 2);
+  EXPECT_THAT(warnings(), testing::HasSubstr("halving overflows in fp16; using fp32"));
 }
 
 /// Adds detail to its input. If it `overflows`, all its results but the first are NaN.
@@ -104,7 +95,7 @@ class FlakyModel final : public model::ClipModel {
   int calls_ = 0;
 };
 
-TEST_F(GpuOverflow, TheStabiliserForgetsTheDamagedFrames) {
+TEST_F(GpuOverflow, TheStabiliserGetsNoDamagedFrame) {
   const c10::InferenceMode no_gradients;
   const auto network = realesrgan::with_overflow_guard(
       std::make_unique<FlakyModel>(true), [] { return std::make_unique<FlakyModel>(false); });
@@ -112,12 +103,10 @@ TEST_F(GpuOverflow, TheStabiliserForgetsTheDamagedFrames) {
   const at::Tensor frame = (0.3 + 0.4 * at::rand({3, 24, 32})).to(network->device());
   const at::Tensor sound = (FlakyModel(false).upscale(2 * frame - 1) + 1) / 2;
   scenes->begin({});
-  double error = 1;
-  for (int i = 0; i < 8 && !network->has_recovered(); ++i) {
-    error = (scenes->push(frame.clone()).at(0) - sound).abs().max().item<double>();
+  for (int i = 0; i < 4; ++i) {
+    EXPECT_LT((scenes->push(frame.clone()).at(0) - sound).abs().max().item<double>(), 1e-5) << i;
   }
-  EXPECT_THAT(warnings(), testing::HasSubstr("flaky overflowed in fp16"));
-  EXPECT_LT(error, 1e-5) << "in the first frame after the switch";
+  EXPECT_THAT(warnings(), testing::HasSubstr("flaky overflows in fp16"));
 }
 
 }  // namespace
