@@ -31,18 +31,19 @@ bool describes_coding(const std::string& key) {
          });
 }
 
-/// Whether a lower-case key is one that FFmpeg or a container defines, or that a muxer adds by
-/// itself. It may end in a language, as in "title-eng".
-bool is_standard(std::string key) {
+/// Whether a lower-case key is one that FFmpeg's MP4 or MOV muxer writes by default, or that some
+/// muxer adds by itself. It may end in a language, as in "title-eng".
+bool is_standard(std::string key, bool mov) {
   if (key.size() > 4 && key[key.size() - 4] == '-') key.resize(key.size() - 4);
+  // The lists are those of mov_write_udta_tag and mov_write_ilst_tag in FFmpeg's movenc.c.
+  const std::string of_container =
+      mov ? "author make model "
+          : "album_artist compilation composer description disc episode_id episode_sort "
+            "gapless_playback grouping hd_video lyrics media_type network season_number show "
+            "synopsis tmpo track ";
   std::istringstream names(
-      // FFmpeg, iTunes and QuickTime
-      "account_id account_type album album_artist artist author category comment compilation "
-      "composer copyright creation_time date description director disc encoded_by episode_id "
-      "episode_sort episode_uid filename firmware gapless_playback genre grouping hd_video "
-      "keywords language location lyrics make media_type model network performer podcast producer "
-      "publisher purchase_date purl rating season_number show sort_* synopsis timecode title tmpo "
-      "track "
+      of_container +
+      "album artist comment copyright creation_time date genre keywords location timecode title "
       // Muxers and encoders; the second half is from FLV and ASF
       "bps duration encoder_options encoder_settings encoding* handler_name itun* number_of_* "
       "_statistics* premiere_version quicktime_version software variant_bitrate writing* "
@@ -71,6 +72,7 @@ void copy_file_tags(const AVFormatContext& input, const std::string& path,
   if (!is_mp4_family(*output.oformat)) return;
   const std::string source = input.iformat->name;
   if (source == "avi" || source == "mxf") return;  // These define all of their keys.
+  const bool mov = std::string(output.oformat->name) == "mov";
   std::vector<std::string> own;
   bool from_phone = false;
   const AVDictionaryEntry* entry = nullptr;
@@ -78,7 +80,7 @@ void copy_file_tags(const AVFormatContext& input, const std::string& path,
     const std::string key = config::small_letters(entry->key);  // Matroska's are upper-case
     if (describes_coding(key)) {
       av_dict_set(&output.metadata, entry->key, nullptr, 0);
-    } else if (!is_standard(key) && *entry->value != '\0') {
+    } else if (!is_standard(key, mov) && *entry->value != '\0') {
       own.emplace_back(entry->key);
       from_phone |= key.starts_with("com.apple.") || key.starts_with("com.android.");
     }

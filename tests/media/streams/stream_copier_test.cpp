@@ -1,3 +1,5 @@
+#include <gmock/gmock.h>
+
 #include <cmath>
 #include <fstream>
 #include <utility>
@@ -247,8 +249,20 @@ TEST_F(StreamCopierTest, ATitleIsKeptInsteadOfCustomTagsWithAWarning) {
     testing::internal::CaptureStderr();
     copy(in, out);
     const std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("beside a title, so they are dropped: IMDB;"), std::string::npos) << said;
+    EXPECT_THAT(said, testing::ContainsRegex(
+                          "beside a title, so they are dropped: (IMDB, PURL|PURL, IMDB);"));
     EXPECT_NE(test::read_file(out).find("\251nam"), std::string::npos) << out;
+  }
+}
+
+TEST_F(StreamCopierTest, TagsThatOnlyMp4HoldsAreNamedForMov) {
+  const std::string in =
+      make("in.mkv", std::string(kPicture) + "-c:v mpeg4 -metadata title=Walk -metadata show=Out");
+  for (const std::string& out : {at("out.mp4"), at("out.mov")}) {
+    testing::internal::CaptureStderr();
+    copy(in, out);
+    const std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_EQ(said.find("dropped: SHOW;") != std::string::npos, out.ends_with("mov")) << said;
   }
 }
 
