@@ -120,8 +120,11 @@ void print_remaining_files(const Entry& entry) {
   if (commands.empty()) return;
   fmt::print(
       "  Files remain in the shared Hugging Face cache. These commands free the space\n"
-      "  (to get hf, run pip install -U huggingface_hub):\n");
-  for (const auto& [command, size] : commands) fmt::print("  {:>8}  {}\n", format_size(size), command);
+      "  (uvx comes with uv, and installs nothing into your Python environment):\n");
+  for (const auto& [command, size] : commands) {
+    fmt::print("  {:>8}  {}{}\n", format_size(size), command.starts_with("hf ") ? "uvx " : "",
+               command);
+  }
 }
 
 void remove(const Catalogue& all, const std::vector<std::string>& names) {

@@ -167,7 +167,7 @@ TEST_F(ModelsProgramTest, RemoveNamesWhatRemainsInTheHuggingFaceCache) {
   const std::string blob =
       std::filesystem::canonical(folder_ / "HF_HOME/hub/models--org--net/blobs" / sha256(body));
   ASSERT_EQ(run("remove shared"), 0);
-  EXPECT_THAT(output_, testing::EndsWith(" 3 MB  hf cache rm hf://models/org/net/a.pth\n"));
+  EXPECT_THAT(output_, testing::EndsWith(" 3 MB  uvx hf cache rm hf://models/org/net/a.pth\n"));
   EXPECT_EQ(std::ranges::count(output_, '\n'), 4) << output_;
   EXPECT_EQ(read_file(blob), body);
 
