@@ -1,4 +1,4 @@
-"""The steps of --published. No true figures are known, so only errors and non-finite values fail."""
+"""The steps of --published. No figures are published for our sample clips, so only errors and non-finite values fail."""
 
 import json
 import math
@@ -20,6 +20,11 @@ DOWNLOADS = {"2xNomosUni_span_multijpg": 0.004, "realesr-general-x4v3": 0.005, "
              "wan2.1-t2v-1.3b": 6.184, "wan2.1-umt5": 11.362, "lpips-vgg": 0.553}
 FROM_HUB = {"2xNomosUni_span_multijpg", "flashvsr-plus-turbo", "wan2.1-t2v-1.3b", "wan2.1-umt5", "lpips-vgg"}
 CONVERTED = {"flashvsr-plus-turbo": 3.6}  # GB of the installed model, beside its files in the Hugging Face cache
+
+# From the five files in dover_predictions/ of https://github.com/VQAssessment/DOVER.
+TYPICAL_DOVER = "the means of DOVER's own predictions are -0.11 to -0.08 (technical) and 0.05 to 0.13 (aesthetic)"
+# From docs/stage1_audit_20261105/vae_crop_summary.md of https://github.com/HaoGuo-Cyper/VSR, commit 2e243f0c.
+TYPICAL_VAE = "a third party measured this VAE's round trip at 30.3 +- 2.9 dB on HQ-VSR crops, and at 25.6 dB on REDS"
 
 
 def describe_downloads(sizes: dict[str, float]) -> dict[str, Download]:
@@ -48,13 +53,15 @@ def require_finite(figures: dict[str, Optional[float]]) -> str:
 
 def score(run: Runner, video: str, metrics: str, suffix: str = "") -> str:
     report = run.call_for_json(f"{{bin}}/oasis-eval {video} {TRUTH} --metrics {metrics} --offline --fresh", suffix)
-    # oasis-eval only warns of a metric whose weights it does not find.
-    return require_finite({metric: report["means"].get(metric) for metric in metrics.split(",")})
+    names = metrics.split(",") + ["dover_raw_technical", "dover_raw_aesthetic"] * (metrics == "dover")
+    return require_finite({name: report["means"].get(name) for name in names})
 
 
 def try_metric(run: Runner) -> None:
     run.notes.append("ground truth: " + score(run, TRUTH, run.name, ".truth"))
     run.notes.append("bicubic: " + score(run, "{work}/bicubic.mkv", run.name))
+    if run.name == "dover":
+        run.notes.append(TYPICAL_DOVER)
 
 
 def try_model(run: Runner) -> None:
@@ -88,7 +95,7 @@ def convert_wan(run: Runner) -> None:
 def check_start(run: Runner) -> None:
     report = run.call_for_json(STAGE1 + "--check-start --set data.train=samples/train --set data.width=384 --set data.height=256 "
                                "--set data.margin=1 --set data.extra_frames=0 --set loss.lpips=off --set loss.warp=off --set loss.flow=off")
-    run.notes += report["notes"]
+    run.notes += [*report["notes"], TYPICAL_VAE]
 
 
 def route(run: Runner) -> None:

@@ -1,6 +1,8 @@
 """Writes report.txt, steps.json, results.json, results.md and machine.txt."""
 
 import json
+import os
+import re
 import textwrap
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -60,6 +62,15 @@ def format_report(machine: str, runs: dict[str, Any], outcomes: list[Outcome]) -
     return "\n".join([*lines, "-----"])
 
 
+def with_tilde(text: str) -> str:
+    """Writes ~ for the home folder, whose name would identify the user in a public report."""
+    home = os.path.expanduser("~")
+    for folder in (os.path.normpath(home), os.path.realpath(home)):
+        for name in (folder, json.dumps(folder)[1:-1]) if folder != "/" else ():
+            text = re.sub(rf"(?<![\w./~-]){re.escape(name)}(?!\.?[\w-])", "~", text)
+    return text
+
+
 def save(out: Path, machine: str, outcomes: list[Outcome]) -> str:
     """Replaces each file atomically, and returns the report."""
     runs = {file.stem: json.loads(file.read_bytes()) for step in outcomes if step.status == "passed" for file in result_files(out, step.name)}
@@ -71,6 +82,6 @@ def save(out: Path, machine: str, outcomes: list[Outcome]) -> str:
         "report.txt": format_report(machine, runs, outcomes),
     }
     for name, text in texts.items():
-        (out / f"{name}.part").write_text(text + "\n", encoding="utf-8")
+        (out / f"{name}.part").write_text(with_tilde(text) + "\n", encoding="utf-8")
         (out / f"{name}.part").replace(out / name)
-    return texts["report.txt"]
+    return with_tilde(texts["report.txt"])

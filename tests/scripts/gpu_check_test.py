@@ -19,8 +19,8 @@ sys.path.insert(1, str(REPOSITORY / "scripts"))
 from checks.check import run_step  # noqa: E402
 from checks.machine import HUB, MODELS, Disk, Gpu, Machine, available_ram, download_folders, find_other_disks  # noqa: E402
 from checks.plan import Needs, Step, decide  # noqa: E402
-from checks.published import DOWNLOADS, FROM_HUB, describe_downloads, published_steps, require_finite  # noqa: E402
-from checks.report import Outcome  # noqa: E402
+from checks.published import DOWNLOADS, FROM_HUB, describe_downloads, published_steps, require_finite, try_metric  # noqa: E402
+from checks.report import Outcome, save  # noqa: E402
 from checks.runner import Runner, StepFailed  # noqa: E402
 from checks.steps import MEDIA, SANITIZER, default_steps  # noqa: E402
 
@@ -124,6 +124,21 @@ class Verdicts(unittest.TestCase):
         outcome = Outcome("hang", "")
         run_step(step, Runner(folder, folder, folder, "cpu", "hang"), outcome)
         self.assertEqual(outcome.status, "timed out")
+
+    def test_the_report_writes_a_tilde_for_the_home_folder(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(mock.patch.dict(os.environ, HOME="/home/zo\u00eb/"))
+        report = save(folder, "", [Outcome("step", "", "failed", "/home/zo\u00eb/a is not /home/zo\u00ebs/a")])
+        self.assertIn("~/a is not /home/zo\u00ebs/a", report)
+        for name in ("report.txt", "steps.json"):
+            self.assertIn("~/a is not /home/zo", (folder / name).read_text(encoding="utf-8"))
+
+    def test_the_raw_scores_of_dover_stand_beside_typical_ones(self) -> None:
+        run = Runner(Path(), Path(), Path(), "cpu", "dover")
+        means = {"dover": 0.5, "dover_raw_technical": -0.1, "dover_raw_aesthetic": 0.1}
+        with mock.patch.object(run, "call_for_json", return_value={"means": means}):
+            try_metric(run)
+        self.assertRegex(" ".join(run.notes), "dover_raw_technical -0.1, .* -0.11 to -0.08")
 
     def test_a_missing_or_non_finite_score_fails(self) -> None:
         for value in ("null", '"nan"', '"inf"'):
