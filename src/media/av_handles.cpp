@@ -12,6 +12,7 @@
 #include "av_versions.h"
 #include "core/files/home_path.h"
 #include "core/files/stand_in.h"
+#include "media/archive.h"
 #include "media/image/undeveloped.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -30,7 +31,7 @@ void on_av_message(void* object, int level, const char* format, va_list argument
       std::string_view(format).starts_with("File ended prematurely")) {
     static_cast<AVFormatContext*>(object)->opaque = &premature_end;
   }
-  char line[512];
+  char line[8192];  // holds any URL whole, so that its password is recognised
   int print_prefix = 1;
   av_log_format_line2(object, level, format, arguments, line, sizeof line, &print_prefix);
   std::string text(line);
@@ -38,6 +39,16 @@ void on_av_message(void* object, int level, const char* format, va_list argument
   if (text.empty()) return;
   log::debug("FFmpeg: {}", text);
   if (!first_message) first_message = std::move(text);
+}
+
+/// A pipe or URL cannot be examined beforehand, but its first bytes are still in FFmpeg's buffer
+/// after it has been opened.
+void refuse_streamed_archive(const std::string& path, const AVIOContext* bytes) {
+  if (bytes == nullptr || bytes->pos != bytes->buf_end - bytes->buffer) return;
+  const std::size_t count = std::min(static_cast<std::size_t>(bytes->pos), kArchiveHeaderBytes);
+  const std::string reason =
+      explain_archive(path, {reinterpret_cast<const char*>(bytes->buffer), count});
+  if (!reason.empty()) throw Error(ExitCode::unreadable_input, reason);
 }
 
 }  // namespace
@@ -143,6 +154,7 @@ InputHandle open_input(const std::string& path) {
                 fmt::format("cannot read {}: {}; is it complete?", path, av_message(error)));
   }
   InputHandle input(context);
+  refuse_streamed_archive(path, context->pb);
   show_side_data_to_decoders(*context);
   error = avformat_find_stream_info(context, nullptr);
   if (error < 0) {

@@ -18,6 +18,7 @@
 #include "core/progress.h"
 #include "data/media/dataset_list.h"
 #include "data/media/image_sequence.h"
+#include "media/archive.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
 #include "media/image/undeveloped.h"
@@ -58,7 +59,8 @@ class ClipSearch {
   /// Adds all clips below `root`. `listed` is the folder's name in a dataset list, or empty.
   void add_folder(const fs::path& root, const std::string& listed) {
     const std::size_t before = found_.clips.size();
-    std::string cause;  // why the folder has no clip, if it holds raw or OpenEXR files
+    std::string cause;  // why the folder has no clip, if it holds raw, OpenEXR or archive files
+    fs::path examined;
     walk_folders(root, [&](const fs::path& folder, const FolderContent& content) {
       throw_if_interrupted();
       const fs::path below = folder == root ? fs::path() : folder.lexically_relative(root);
@@ -66,10 +68,12 @@ class ClipSearch {
       for (const fs::path& file : content.files) {
         if (found_.clips.size() > before || !cause.empty()) break;
         cause = media::explain_undeveloped(file);
+        examined = file;
       }
       progress_.update(++folders_);
     });
     if (found_.clips.size() == before) {
+      if (listed.empty()) media::refuse_archive(examined);
       if (!listed.empty()) found_.unreadable.push_back(root);
       if (!cause.empty()) found_.warnings.push_back(cause);
     } else if (found_.clips[before].path == root && found_.clips.size() > before + 1) {
@@ -170,6 +174,7 @@ std::vector<fs::path> images_of(const FoundClip& folder) {
 }
 
 FoundClips search_clips(const fs::path& path, const fs::path& list, Reading reading) {
+  for (const fs::path& each : {path, list}) media::refuse_archive(each);
   ClipSearch search;
   std::error_code error;
   if (list.empty() && (!is_path_list(path) || fs::is_directory(path, error))) {

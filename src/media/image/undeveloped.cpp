@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <string_view>
 
+#include "media/archive.h"
 #include "media/av_handles.h"
 #include "media/image/tiff_directories.h"
 #include "media/stored_bytes.h"
@@ -14,7 +15,8 @@ namespace oasis::media {
 std::string explain_undeveloped(const std::filesystem::path& path) {
   using std::string_view_literals::operator""sv;
   if (std::error_code error; !is_regular_file(path, error)) return {};
-  const std::string start = first_bytes(path, 16);
+  const std::string start = first_bytes(path, kArchiveHeaderBytes);
+  if (std::string archive = explain_archive(path, start); !archive.empty()) return archive;
   const auto has = [&](std::size_t at, std::initializer_list<std::string_view> marks) {
     return std::ranges::any_of(marks, [&](auto mark) { return start.find(mark, at) == at; });
   };

@@ -7,7 +7,7 @@
 /// for display.
 namespace oasis::media {
 
-/// Returns an error message if `path` is such a file, and otherwise an empty string.
+/// Returns an error message if `path` is such a file or an archive, and otherwise an empty string.
 std::string explain_undeveloped(const std::filesystem::path& path);
 
 /// Throws that message, if there is one, as `Error` (`unreadable_input`).
