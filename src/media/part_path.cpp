@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/files/clean_up.h"
+#include "core/files/copy_permissions.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/name_beside.h"
 #include "core/files/rename_path.h"
@@ -150,6 +151,18 @@ void fill(const fs::path& folder, const fs::path& part) {
   fs::remove(part, error);
 }
 
+/// Gives each image in `part` the permissions of the image in `folder` that has its name, or else
+/// those of any image there.
+void copy_image_permissions(const fs::path& folder, const fs::path& part) {
+  std::error_code error;
+  const auto any = std::find_if(fs::directory_iterator(folder, error), {}, is_result_image);
+  if (any == fs::directory_iterator()) return;
+  for (const auto& entry : fs::directory_iterator(part)) {
+    const fs::path old = folder / entry.path().filename();
+    copy_permissions(fs::exists(old, error) ? old : any->path(), entry.path());
+  }
+}
+
 }  // namespace
 
 fs::path work_name(const fs::path& output) {
@@ -206,6 +219,8 @@ PartPath::PartPath(const fs::path& path, const WriterOptions& options, OutputKin
 
 void PartPath::take_name() {
   check_replaceable(path_, kind_, overwrite_);
+  if (kind_ != OutputKind::file) copy_image_permissions(path_, part());
+  if (!can_only_be_filled(path_)) copy_permissions(path_, part());
   if (kind_ == OutputKind::file || !fs::exists(path_)) {
     rename_path(part(), path_);
   } else if (can_only_be_filled(path_)) {

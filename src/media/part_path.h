@@ -32,7 +32,7 @@ std::shared_ptr<OutputClaim> claim_output(const std::filesystem::path& path,
                                           const WriterOptions& options, OutputKind kind);
 
 /// A file or folder that is written as `part()` and gets its name when it is complete. What it
-/// replaces is there until then.
+/// replaces is there until then, and passes on its permissions.
 class PartPath {
  public:
   /// Takes `options.claim`, or else claims the output as above.

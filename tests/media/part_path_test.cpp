@@ -202,5 +202,14 @@ TEST_F(PartPathTest, LongNamesWork) {
   }
 }
 
+TEST_F(PartPathTest, OverwritingKeepsThePermissions) {
+  for (const char* out : {"out.mkv", "out.y4m", "frames"})
+    ASSERT_EQ(write(in_, at(out), false), "");
+  ASSERT_EQ(shell("rm frames/*3.png && chmod 640 out.* frames/* && chmod 710 frames"), 0);
+  for (const char* out : {"out.mkv", "out.y4m", "frames"}) ASSERT_EQ(write(in_, at(out), true), "");
+  ASSERT_EQ(shell("stat -c %a out.mkv out.y4m frames frames/* | xargs"), 0);
+  EXPECT_EQ(said(), "640 640 710 640 640 640\n");
+}
+
 }  // namespace
 }  // namespace oasis::media
