@@ -14,6 +14,7 @@
 #include "core/program.h"
 #include "core/terminal.h"
 #include "core/threads.h"
+#include "core/url.h"
 #include "model/family.h"
 #include "model/oasis/initialise_model.h"
 #include "oasis/core/device.h"
@@ -382,8 +383,9 @@ int run(int argc, char** argv) {
   keep_freed_memory();  // as the other programs do
   const bench::Json report = measure();
   const bool to_stdout = app.get_subcommands().front()->count("--json") > 0 && json.empty();
-  fmt::print("{}", to_stdout ? report.dump(2) + "\n" : bench::as_text(report));
-  if (!json.empty()) write_file(json, report.dump(2) + "\n");
+  const std::string text = without_passwords(report.dump(2) + "\n");
+  fmt::print("{}", to_stdout ? text : without_passwords(bench::as_text(report)));
+  if (!json.empty()) write_file(json, text);
   return 0;
 }
 

@@ -16,6 +16,7 @@
 #include "core/files/home_path.h"
 #include "core/files/write_file.h"
 #include "core/program.h"
+#include "core/url.h"
 #include "model/model_folder.h"
 #include "oasis/core/error.h"
 
@@ -115,7 +116,8 @@ model::Credit Entry::credit() const {
   if (sources.empty()) return {name, licence, fmt::format("{} by {}", name, author)};
   const File& first = sources.front().front();
   return {name, licence,
-          fmt::format("{} by {}, {}", name, author, (first.archive ? *first.archive : first).from)};
+          fmt::format("{} by {}, {}", name, author,
+                      without_passwords((first.archive ? *first.archive : first).from))};
 }
 
 Catalogue Catalogue::read(const fs::path& file) {

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "catalogue/install.h"
@@ -13,6 +14,7 @@
 #include "cli/command_line.h"
 #include "config/yaml_merge.h"
 #include "core/progress.h"
+#include "core/url.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -92,6 +94,7 @@ inline void add_json_option(CLI::App& app, std::string& json, const std::string&
          what + " in JSON format: to FILE, or to standard output if --json is the last argument")
       ->expected(0, 1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
+      ->transform([](const std::string& file) { return file == "/dev/stdout" ? "" : file; })
       ->option_text("[FILE]");
 }
 
@@ -125,7 +128,8 @@ inline void add_output_key_option(CLI::App& app, std::vector<std::string>& overr
 }
 
 /// Writes the `--json` output to `file` or, if that is empty, to standard output.
-inline void write_json(const std::string& text, const std::string& file) {
+inline void write_json(std::string text, const std::string& file) {
+  text = without_passwords(std::move(text));
   if (file.empty()) {
     fmt::print("{}", text);
   } else if (std::ofstream stream(file); !(stream << text << std::flush)) {

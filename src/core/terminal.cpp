@@ -17,11 +17,14 @@
 #include <utility>
 
 #include "core/background_job.h"
+#include "core/files/home_path.h"
+#include "core/url.h"
 
 namespace oasis::terminal {
 namespace {
 
 std::atomic<int> stdout_error{0};
+std::atomic<bool> hides_home{false};
 
 constexpr std::pair<std::string_view, std::string_view> kLabelColours[] = {
     {"warning:", "\033[1;33m"}, {"error:", "\033[1;31m"}};
@@ -153,7 +156,12 @@ std::string shorten(std::string_view text, std::size_t max_columns) {
   return kept + dots;
 }
 
-void print(Stream stream, std::string_view lines) {
+HomeAsTilde::HomeAsTilde() { hides_home = true; }
+HomeAsTilde::~HomeAsTilde() { hides_home = false; }
+
+void print(Stream stream, std::string_view text) {
+  std::string lines = without_passwords(std::string(text));
+  if (hides_home) lines = with_tilde(std::move(lines));
   const auto [screen, log] = outputs_of(stream);
   if (log >= 0) write_whole(log, lines);
   if (width_of(screen) == 0) return write_whole(screen, lines);

@@ -26,8 +26,17 @@ std::size_t columns(std::string_view text);
 std::string shorten(std::string_view text, std::size_t max_columns);
 
 /// Writes whole lines in one piece. On a terminal, they first erase the progress row, even that of
-/// another process, and their "warning:" and "error:" are coloured unless `NO_COLOR` is set.
-void print(Stream stream, std::string_view lines);
+/// another process, and their "warning:" and "error:" are coloured unless `NO_COLOR` is set. The
+/// passwords of URLs are never written.
+void print(Stream stream, std::string_view text);
+
+/// While an instance lives, `print` writes `~` for the home folder.
+struct HomeAsTilde {
+  HomeAsTilde();
+  ~HomeAsTilde();
+  HomeAsTilde(const HomeAsTilde&) = delete;
+  HomeAsTilde& operator=(const HomeAsTilde&) = delete;
+};
 
 /// Flushes standard output. Returns the `errno` with which this or an earlier `print` failed, or 0.
 int flush_output();

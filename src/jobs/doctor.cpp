@@ -30,6 +30,7 @@ extern "C" {
 #include "core/gpu_memory.h"
 #include "core/memory.h"
 #include "core/precision.h"
+#include "core/terminal.h"
 #include "core/threads.h"
 #include "frame_ops/custom_kernels.h"
 #include "infer/clip_upscaler.h"
@@ -56,7 +57,7 @@ bool report(const std::string& name, const std::function<std::string()>& check) 
     result = "FAILED: " + what.substr(0, what.find('\n'));
     good = false;
   }
-  fmt::print("{:<16} {}\n", name, result);
+  terminal::print(terminal::Stream::out, fmt::format("{:<16} {}\n", name, result));
   return good;
 }
 
@@ -199,6 +200,7 @@ bool report_model(const std::string& name) {
 
 bool check_installation(const std::string& model, const std::string& device,
                         const std::string& precision) {
+  const terminal::HomeAsTilde for_bug_reports;
   report("oasis", [] { return version(); });
   report("commit", [] { return std::string(source_commit()); });
   report("LibTorch", [] { return torch_version(); });

@@ -7,6 +7,7 @@
 
 #include "core/interrupt.h"
 #include "core/progress.h"
+#include "core/url.h"
 #include "jobs/batch/file_plan.h"
 #include "jobs/batch/find_inputs.h"
 #include "media/decode/copied_range.h"
@@ -105,7 +106,7 @@ bool verify(const FileOptions& options) {
   std::int64_t frames = 0;
   const std::string fault = find_fault(options, frames);
   fmt::print("{} {} {}{}\n", options.output.string(), fault.empty() ? "matches" : "does not match",
-             options.input.string(),
+             without_passwords(options.input),
              fault.empty() ? fmt::format(" (frames: {})", frames) : ": " + fault);
   return fault.empty();
 }

@@ -21,6 +21,22 @@ std::filesystem::path path_from(const std::string& text) {
   return std::filesystem::path(home) / text.substr(std::min<std::size_t>(text.size(), 2));
 }
 
+std::string with_tilde(std::string text) {
+  const char* home = std::getenv("HOME");
+  if (home == nullptr) return text;
+  static const std::regex special(R"([\\^$.|?*+()[\]{}])");
+  std::error_code error;
+  for (const auto& folder :
+       {std::filesystem::path(home), std::filesystem::canonical(home, error)}) {
+    const std::filesystem::path plain = (folder / "").parent_path();
+    if (!plain.is_absolute() || !plain.has_relative_path()) continue;
+    const std::string name = std::regex_replace(plain.string(), special, R"(\$&)");
+    text =
+        std::regex_replace(text, std::regex(R"((^|[^\w./~-]))" + name + R"((?!\.?[\w-]))"), "$1~");
+  }
+  return text;
+}
+
 std::string as_typed(const std::filesystem::path& path) {
   static const std::regex plain("[A-Za-z0-9_./+:,@%=-]+");
   static const std::regex quote("'");

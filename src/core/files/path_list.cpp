@@ -11,6 +11,7 @@
 #include "core/files/home_path.h"
 #include "core/files/input_limits.h"
 #include "core/files/read_file.h"
+#include "core/url.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -90,6 +91,12 @@ std::vector<ListedPath> read_path_list(const fs::path& list) {
                       list.string(), limits::kNameBytes));
     }
     const std::string name = unquoted(line).value_or(without_comment(line, folder));
+    if (const std::string shown = without_passwords(name); shown != name) {
+      // The entry would become a clip's name, which caches, reports and file names repeat.
+      throw Error(ExitCode::unreadable_input,
+                  fmt::format("{}, line {}: {} is a URL with a password; list a downloaded file",
+                              list.string(), number, shown));
+    }
     if (!name.empty()) files.push_back({name, folder / path_from(name), number});
   }
   return files;

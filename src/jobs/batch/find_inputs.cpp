@@ -12,6 +12,7 @@
 
 #include "core/files/folder_search.h"
 #include "core/short_list.h"
+#include "core/url.h"
 #include "jobs/resume/journal.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
@@ -29,7 +30,8 @@ constexpr const char* kWildcards = "*?[";
 
 bool is_pattern(const fs::path& input) {
   std::error_code error;
-  return input.string().find_first_of(kWildcards) != std::string::npos && !fs::exists(input, error);
+  return input.string().find_first_of(kWildcards) != std::string::npos && !is_url(input) &&
+         !fs::exists(input, error);
 }
 
 bool is_below(const fs::path& path, const fs::path& folder) {

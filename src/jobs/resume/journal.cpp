@@ -12,6 +12,7 @@
 #include "core/files/name_beside.h"
 #include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
+#include "core/url.h"
 #include "jobs/resume/older_journals.h"
 #include "media/part_path.h"
 #include "oasis/core/error.h"
@@ -58,6 +59,10 @@ Journal::Facts facts_of(nlohmann::json json) {
   return json.get<Journal::Facts>();
 }
 
+void remove_passwords(Journal::Facts& facts) {
+  for (auto& [key, value] : facts) value = without_passwords(value);
+}
+
 }  // namespace
 
 fs::path Journal::folder_of(const fs::path& output) {
@@ -85,6 +90,7 @@ Journal::Record Journal::read_stored(const fs::path& folder) {
 Journal::Record Journal::read(const fs::path& folder) {
   Record record = read_stored(folder);
   complete_journal(folder, record.work, record.settled);
+  remove_passwords(record.work);  // Releases up to 0.14.0 stored them.
   return record;
 }
 
@@ -92,6 +98,7 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
                  const InputIdentity& input)
     : folder_(folder), settled_(settled), continues_(is_in(folder)) {
   const fs::path path = folder_ / "journal.json";
+  remove_passwords(work);
   if (!continues_) {
     if (!holds_only_parts(folder_)) {
       throw Error(

@@ -41,6 +41,11 @@ TEST_F(FileLists, AreReadAsPeopleSaveThem) {
   EXPECT_EQ(listed("'tis.mp4\n\"a\" b.mp4\n"), (Names{"'tis.mp4", "\"a\" b.mp4"}));
 }
 
+TEST_F(FileLists, HoldNoUrlWithAPassword) {
+  EXPECT_THROW(listed("a.mp4\nhttps://me:secret@host/b.mp4\n"), Error);
+  EXPECT_EQ(listed("# from https://me:secret@host/\na:b@c.mp4\n"), (Names{"a:b@c.mp4"}));
+}
+
 TEST_F(FileLists, AHashBelongsToTheNameOfAFileThatIsThere) {
   write_file("film #1.mp4");
   write_file("#2.mp4");
