@@ -8,6 +8,7 @@
 #include "jobs/resume/begun_models.h"
 #include "jobs/upscale_video.h"
 #include "media/file_kind.h"
+#include "media/image/further_pictures.h"
 #include "oasis/core/log.h"
 
 namespace oasis::jobs {
@@ -34,6 +35,7 @@ FileReport upscale_file(const FileOptions& options) {
         fmt::format("--shard: {} is a single video or photo; sharding needs a folder or pattern",
                     options.input.string()));
   }
+  if (one_video) media::require_all_pictures_read(options.input);
   std::vector<std::string> warnings = split_title_warnings(found.inputs);
   if (one_video && options.photos == true && std::filesystem::is_directory(options.input)) {
     warnings.emplace_back(

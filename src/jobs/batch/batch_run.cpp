@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "core/files/home_path.h"
 #include "core/program.h"
 #include "core/progress.h"
 #include "infer/resources.h"
@@ -21,6 +22,7 @@
 #include "jobs/resume/journal.h"
 #include "jobs/upscale_video.h"
 #include "media/file_kind.h"
+#include "media/image/further_pictures.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_reader.h"
 #include "media/part_path.h"
@@ -203,7 +205,7 @@ class BatchRun {
     report_.warn(fmt::format(
         "kept {} of {} outputs that another model made; the default is now {}. To upscale them "
         "again, add --model {} --resume --overwrite",
-        others, jobs_.size(), name, name));
+        others, jobs_.size(), name, as_typed(name)));
   } catch (const Error& error) {
     log::debug("{}", error.what());  // Finished outputs need neither a device nor a model.
   }
@@ -302,6 +304,7 @@ class BatchRun {
   }
 
   void make_video(const FileJob& job, FileResult& made) {
+    media::require_all_pictures_read(job.input);
     const FileReport one = upscale_video(options_for(job, options_), shared_);
     if (!one.precision.empty()) report_.precision = one.precision;
     add(report_.run, one.run);

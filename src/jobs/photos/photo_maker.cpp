@@ -13,8 +13,8 @@
 #include "jobs/photos/upscale_photo.h"
 #include "media/file_kind.h"
 #include "media/image/exif.h"
+#include "media/image/further_pictures.h"
 #include "media/image/image_io.h"
-#include "media/image/tiff_directories.h"
 #include "media/part_path.h"
 #include "oasis/core/error.h"
 
@@ -65,6 +65,7 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   const auto start = std::chrono::steady_clock::now();
   const std::string mark = job.work.mark(shared.models.identity());
   media::Photo photo = media::read_photo(job.input);
+  media::require_single_picture(job.input);
   times.read += seconds_since(start);
   if (photo.damaged) {
     const std::string text = fmt::format("{} is damaged", job.input.string());
@@ -72,8 +73,6 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
     report.damaged = true;
     report.warn(text + "; the decodable part is kept");
   }
-  const std::string pages = media::describe_unread_pages(job.input);
-  if (!pages.empty()) report.warn(pages);
   made.source = {photo.picture.width, photo.picture.height};
   infer::UpscaleSettings settings = run_.frames();
   made.result = settings.output = photo_size(made.source, options_.size, rules_.scale);

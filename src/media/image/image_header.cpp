@@ -200,6 +200,7 @@ PictureHeader read_picture_header(const std::filesystem::path& path) {
     read_pnm(file, header);
   } else if (!heif_kind(path).empty()) {
     read_heif_header(path, header);
+    header.animated = start.find("ftypavis") == 4;
   }
   return header;
 }

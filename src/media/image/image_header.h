@@ -15,7 +15,7 @@ struct PictureHeader {
   Orientation orientation;     ///< the transform that makes the image upright
   bool has_exif = false;       ///< camera metadata is present
   std::string exif;            ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
-  bool animated = false;       ///< holds several images, as APNG and WebP can
+  bool animated = false;       ///< holds several images, as APNG, WebP and AVIF can
   bool tiled = false;          ///< a tiled TIFF, which FFmpeg decodes incorrectly
   bool may_have_alpha = true;  ///< false for JPEG, and for PNG without alpha or a tRNS chunk
   /// The print resolution before `orientation` is applied; read from JFIF, PNG, TIFF and BMP.

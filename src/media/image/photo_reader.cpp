@@ -12,6 +12,7 @@
 #include "media/image/heif_reader.h"
 #include "media/image/image_header.h"
 #include "media/image/undeveloped.h"
+#include "media/stored_bytes.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -142,9 +143,10 @@ std::string explain_unread(const std::filesystem::path& path) {
         "to PNG first, as oasis-infer IN OUT.png does",
         path.string(), kind, av_version_info());
   }
-  if (header.tiled) {
-    return fmt::format("{} is a tiled TIFF, which FFmpeg cannot decode: convert it to PNG first",
-                       path.string());
+  const std::string start = first_bytes(path, 4);
+  if (header.tiled || start == std::string("II+\0", 4) || start == std::string("MM\0+", 4)) {
+    return fmt::format("{} is a {}, which FFmpeg cannot decode: convert it to PNG first",
+                       path.string(), header.tiled ? "tiled TIFF" : "BigTIFF");
   }
   if (!header.animated) return {};
   return fmt::format(

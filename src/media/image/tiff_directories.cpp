@@ -88,7 +88,7 @@ std::string describe_unread_pages(const std::filesystem::path& path) {
   for (std::size_t i = 1; i < directories.size(); ++i) {
     if (!is_further_page(directories[i], directories.front())) continue;
     return path.string() +
-           " has several pages, and only the first is read; split it first, as tiffsplit does";
+           " has several pages, and only the first can be read; split it first, as tiffsplit does";
   }
   return {};
 }

@@ -9,7 +9,7 @@ namespace oasis::media {
 /// Whether a TIFF file holds undeveloped sensor data in any of its directories.
 bool has_sensor_data(const std::filesystem::path& path);
 
-/// Returns a warning if a TIFF file, or one in a folder, has pages after its first; otherwise an
+/// Returns a message if a TIFF file, or one in a folder, has pages after its first; otherwise an
 /// empty string. Thumbnails, the levels of a pyramid and masks are not pages.
 std::string describe_unread_pages(const std::filesystem::path& path);
 

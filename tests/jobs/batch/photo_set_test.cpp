@@ -154,6 +154,17 @@ TEST_F(PhotoSet, AnAnimationOrAPhotoWithVideoOptionsStillGivesNumberedFrames) {
   }
 }
 
+TEST_F(PhotoSet, AnAnimationFailsWhereOnlyItsFirstFrameWouldBeWritten) {
+  put("in/a.jpg", 24, 16);
+  make_clip("in/1.png", "-f lavfi -i testsrc2=s=16x16 -frames:v 2 -f apng");
+  EXPECT_EQ(run("in out"), 5);
+  EXPECT_EQ(names_of("out"), std::set<std::string>{"a.jpg"});
+  for (const char* arguments : {"in/1.png one.png", "in video.mkv", "in all --no-photos"}) {
+    EXPECT_NE(run(arguments), 0) << arguments;
+    EXPECT_NE(log().find("in/1.png is animated"), std::string::npos) << log();
+  }
+}
+
 TEST_F(PhotoSet, ABrokenPhotoIsNamedAndPassedOver) {
   put_three();
   std::ofstream(folder_ / "in/broken.jpg") << "no picture";

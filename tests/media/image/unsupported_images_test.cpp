@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "../media_fixture.h"
+#include "media/image/further_pictures.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_reader.h"
 #include "media/image/tiff_directories.h"
@@ -113,6 +114,24 @@ TEST_F(UnsupportedImages, ThumbnailsPyramidsAndMasksAreNoPages) {
   std::string loop = read_file(tiff("loop.tif", {Tags{}}));
   loop.replace(loop.size() - 4, 4, loop.substr(4, 4));  // The directory is its own successor.
   EXPECT_EQ(describe_unread_pages(write_file("loop.tif", loop)), "");
+}
+
+TEST_F(UnsupportedImages, FurtherPicturesAreRefusedWhereTheyWouldBeLost) {
+  const auto refusal = [](const auto& check, const std::string& path) {
+    return test::error_of(ExitCode::unreadable_input, [&] { check(path); });
+  };
+  const std::string pages = tiff("pages.tif", {Tags{}, Tags{}});
+  const std::string moving = make("set/1.png", "-f lavfi -i testsrc2=s=16x8 -frames:v 2 -f apng");
+  EXPECT_THAT(refusal(require_single_picture, pages), testing::HasSubstr("several pages"));
+  EXPECT_THAT(refusal(require_all_pictures_read, pages), testing::HasSubstr("several pages"));
+  EXPECT_THAT(refusal(require_single_picture, moving), testing::HasSubstr("animated"));
+  EXPECT_THAT(refusal(require_all_pictures_read, at("set")), testing::HasSubstr("animated"));
+  EXPECT_EQ(refusal(require_all_pictures_read, moving), "");
+  EXPECT_EQ(refusal(require_single_picture, tiff("thumbnail.tif", {Tags{}, Tags{{kType, 1}}})), "");
+}
+
+TEST_F(UnsupportedImages, BigTiffIsRefusedByName) {
+  expect_refusal(write_file("big.tif", std::string("II+\0\x08\0\0\0\x10", 9)), "BigTIFF");
 }
 
 }  // namespace
