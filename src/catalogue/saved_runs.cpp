@@ -12,6 +12,7 @@
 
 #include "catalogue/checkpoint_model.h"
 #include "catalogue/checkpoint_recipe.h"
+#include "core/files/home_path.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
 #include "trainable/legacy_facts.h"
@@ -187,7 +188,7 @@ std::string advice_on_lost_start(const fs::path& checkpoint) {
       return fmt::format(
           "; {0} still matches the run's start model: resume the run with --set start={0}, and it "
           "keeps a copy",
-          fs::proximate(saved.path).string());
+          as_typed(fs::proximate(saved.path)));
     }
   }
   return "";

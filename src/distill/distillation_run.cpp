@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/duration.h"
+#include "core/files/home_path.h"
 #include "core/interrupt.h"
 #include "core/program.h"
 #include "core/progress.h"
@@ -246,10 +247,11 @@ void DistillationRun::make_targets(std::size_t count) {
   patches_.count = count;
   const std::vector<Patch> patches = find_patches();
   if (patches.size() < kKeptBack) {
-    throw Error(ExitCode::usage,
-                fmt::format("--like: {} has no scene of {} frames, which {} requires: use --model "
-                            "{} to upscale without distillation",
-                            job_.input.string(), patches_.frames, like_.teacher, like_.teacher));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--like: {} has no scene of {} frames, which {} requires: use --model "
+                    "{} to upscale without distillation",
+                    job_.input.string(), patches_.frames, like_.teacher, as_typed(like_.teacher)));
   }
   data::PackedWriter learned(training_folder(), 1, like_.teacher);
   data::PackedWriter kept(validation_folder(), 1, like_.teacher);

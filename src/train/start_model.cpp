@@ -124,7 +124,7 @@ MissingFile missing_start(const TrainConfig& config) {
     const fs::path run = config.start.parent_path().lexically_relative("runs");
     const fs::path name = run.string() + ".yaml";
     const bool ships = fs::exists(name) || !config::find_shipped_config(name).empty();
-    return {config.start, use, ships ? "oasis-train --config " + name.string() : ""};
+    return {config.start, use, ships ? "oasis-train --config " + as_typed(name) : ""};
   }
   if (config.replaces_encoder) {
     return {config.start,
@@ -135,15 +135,16 @@ MissingFile missing_start(const TrainConfig& config) {
                         !catalogue::nearest_model(start).empty();
   if (config.network || mistyped) return {config.start, use};
   if (config.pretrain != Pretraining::off) {
-    return {config.start, use, "oasis-convert init --size mini " + start};
+    return {config.start, use, "oasis-convert init --size mini " + as_typed(start)};
   }
   if (!trains_decoder(config.parts)) {
-    return {config.start, use, "oasis-convert wan " + start, kWanEntries};
+    return {config.start, use, "oasis-convert wan " + as_typed(start), kWanEntries};
   }
   if (config.parts == TrainedParts::decoder) {
-    return {config.start, use, "oasis-convert student --model runs/stage2/model " + start};
+    return {config.start, use,
+            "oasis-convert student --model runs/stage2/model " + as_typed(start)};
   }
-  return {config.start, use, "oasis-convert init " + start};
+  return {config.start, use, "oasis-convert init " + as_typed(start)};
 }
 
 void apply_scale(const config::ConfigNode& root, TrainConfig& config) {

@@ -70,7 +70,7 @@ DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
   }
   if (!has_wan_encoder(distil.teacher)) {
     missing.push_back({distil.teacher, "distil.teacher: a model with the Wan encoder",
-                       "oasis-convert wan " + distil.teacher.string(), kWanEntries});
+                       "oasis-convert wan " + as_typed(distil.teacher), kWanEntries});
   }
   read(node, "share", distil.share, 0, 1);
   node.reject_unknown();

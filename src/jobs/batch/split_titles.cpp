@@ -7,6 +7,7 @@
 #include <set>
 #include <system_error>
 
+#include "core/files/home_path.h"
 #include "media/file_kind.h"
 
 namespace oasis::jobs {
@@ -30,9 +31,9 @@ std::vector<std::string> split_title_warnings(const std::vector<FoundInput>& inp
     };
     if (!has_file(1) || !has_file(2) || !titles.insert(title).second) continue;
     warnings.push_back(fmt::format(
-        "{0}: this DVD title is split into several files, and upscaling them one by one loses "
-        "frames at each split; join them first: cat \"{0}\"_[1-9]{1} > title.vob",
-        title.string(), extension));
+        "{}: this DVD title is split into several files, and upscaling them one by one loses "
+        "frames at each split; join them first: cat {}_[1-9]{} > title.vob",
+        title.string(), as_typed(title), extension));
   }
   return warnings;
 }

@@ -20,6 +20,7 @@
 #include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "core/duration.h"
+#include "core/files/home_path.h"
 #include "core/files/input_identity.h"
 #include "core/luma.h"
 #include "core/progress.h"
@@ -181,7 +182,7 @@ ModelChoice preferred_model(const FileOptions& options, bool on_gpu,
   for (std::filesystem::path& model : trained) model = catalogue::recommended_model(model);
   if (!trained.empty() && on_gpu) {
     return {std::filesystem::absolute(trained.front()), "the result of stage 2",
-            trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
+            trained.size() == 1 ? "" : "you also trained --model " + as_typed(trained[1])};
   }
   ModelChoice choice{kShipped, "the bundled model", "--model auto picks a sharper third-party one"};
   if (const auto installed = installed_choice()) {
@@ -191,7 +192,7 @@ ModelChoice preferred_model(const FileOptions& options, bool on_gpu,
   }
   if (trained.empty()) return choice;
   choice.other += fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
-                              choice.other.empty() ? "" : "; ", trained.front().string());
+                              choice.other.empty() ? "" : "; ", as_typed(trained.front()));
   return choice;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/duration.h"
+#include "core/files/home_path.h"
 #include "core/progress.h"
 #include "core/files/write_file.h"
 #include "core/table.h"
@@ -280,7 +281,7 @@ void log_report(const RouteReport& report, const std::filesystem::path& folder) 
             report.model_is_trained
                 ? fmt::format("the trained model is unchanged: to train with this map, pass --set "
                               "head_map={} to oasis-train",
-                              (folder / "head_map.yaml").string())
+                              as_typed(folder / "head_map.yaml"))
                 : "copy head_map.yaml into the model folder to use it");
 }
 

@@ -241,7 +241,7 @@ void require_same_run(const TrainConfig& config, bool reports) {
       conflicts.push_back("head_map or rho: the run uses " + heads);
   }
   if (!conflicts.empty() && conflicts.front().starts_with("lora.")) {
-    advice = fmt::format(", with --set start={} to keep its progress", config.output.string());
+    advice = fmt::format(", with --set start={} to keep its progress", as_typed(config.output));
   }
   if (!conflicts.empty()) {
     throw Error(ExitCode::usage,
