@@ -1,5 +1,6 @@
 // Prepares training data: `oasis-data check|preview|pack --config stage1.yaml`.
 #include "cli/common_options.h"
+#include "cli/train/check_report.h"
 #include "cli/train/data_commands.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -65,6 +66,7 @@ int run(int argc, char** argv) {
   install_interrupt_handlers();
   keep_freed_memory();
   const auto settings = train::load_train_config(config, overrides, train::ConfigUse::data);
+  check_report(json_output(*check, json), settings);
   if (*check) return check_data(settings, json_output(*check, json));
   return *preview ? preview_data(settings, samples) : pack_data(settings, packing);
 }

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <filesystem>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "catalogue/saved_runs.h"
 #include "cli/help_format.h"
 #include "config/config_node.h"
+#include "core/files/report_path.h"
 #include "oasis/core/error.h"
 
 namespace oasis::cli {
@@ -66,6 +68,31 @@ inline void set_help(CLI::App& app) {
   for (CLI::App* command : app.get_subcommands({})) set_help(*command);
 }
 
+/// Checks the path of each report against the other paths among the arguments of `app` and of its
+/// selected subcommand.
+inline void check_report_options(const CLI::App& app) {
+  const auto is_report = [](const CLI::Option* option) {
+    return std::ranges::any_of(std::array{"json", "csv", "html", "markdown"},
+                               [&](const char* name) { return option->check_lname(name); });
+  };
+  for (const CLI::Option* report : app.get_options(is_report)) {
+    if (report->results().empty()) continue;
+    std::vector<std::filesystem::path> paths;
+    for (const CLI::Option* other : app.get_options()) {
+      const bool writes =
+          is_report(other) || other->check_lname("output") || other->check_name("OUTPUT");
+      for (const std::string& value : other->results()) {
+        std::error_code error;
+        if (other != report && (writes || std::filesystem::exists(value, error))) {
+          paths.emplace_back(value);
+        }
+      }
+    }
+    check_report_path(report->get_name(), report->results().back(), paths);
+  }
+  for (const CLI::App* command : app.get_subcommands()) check_report_options(*command);
+}
+
 /// Parses the command line of `program` ("oasis-infer", "oasis-bench degrade"). Returns false if it
 /// only asked for help or the version, which is then printed to standard output. Throws
 /// `oasis::Error` (usage).
@@ -91,6 +118,7 @@ inline bool parse_command_line(CLI::App& app, const char* program, int argc, cha
   } catch (const CLI::ParseError& error) {
     throw Error(ExitCode::usage, fmt::format("{}; see {} --help", explain(app, error), program));
   }
+  check_report_options(app);
   return true;
 }
 

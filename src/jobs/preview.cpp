@@ -12,10 +12,12 @@
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
 #include "catalogue/locate_model.h"
+#include "core/files/report_path.h"
 #include "core/files/staged_folder.h"
 #include "core/files/write_file.h"
 #include "core/progress.h"
 #include "core/threads.h"
+#include "core/url.h"
 #include "jobs/frame_format.h"
 #include "jobs/learning_plan.h"
 #include "jobs/model_choice/speed_trial.h"
@@ -52,6 +54,7 @@ fs::path page_for(const FileOptions& options) {
         ExitCode::usage,
         fmt::format("--preview writes an HTML page: {} does not end in .html", page.string()));
   }
+  check_report_path("--preview", page, {options.input});
   if (fs::exists(page) && !options.writing.overwrite) {
     throw Error(ExitCode::usage, fmt::format("{} exists; --overwrite replaces it", page.string()));
   }
@@ -70,6 +73,10 @@ void require_writable_page(const fs::path& page) try {
 /// The output in the page's commands. Matroska holds every codec but OpenEXR, which needs a folder.
 std::string suggested_output(const FileOptions& options) {
   fs::path name = options.input.has_filename() ? options.input : options.input.parent_path();
+  if (is_url(name)) {
+    const std::string url = without_passwords(name);
+    name = fs::path(url.substr(0, url.find_first_of("?#"))).filename();
+  }
   return name.replace_extension().string() +
          (options.writing.codec == "exr" ? "-large/" : "-large.mkv");
 }

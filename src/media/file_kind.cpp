@@ -3,6 +3,7 @@
 #include <set>
 
 #include "config/words.h"
+#include "core/files/media_extensions.h"
 
 namespace oasis::media {
 namespace {
@@ -18,18 +19,11 @@ std::string extension_of(const std::filesystem::path& path) {
 }
 
 bool is_video_file(const std::filesystem::path& path) {
-  static const std::set<std::string> known = {".mp4", ".mkv", ".mov",  ".webm", ".avi",  ".m4v",
-                                              ".y4m", ".ts",  ".mts",  ".m2ts", ".mpg",  ".mpeg",
-                                              ".wmv", ".flv", ".ogv",  ".3gp",  ".vob",  ".mxf",
-                                              ".gif", ".264", ".h264", ".265",  ".hevc", ".ivf"};
-  return has_one_of(path, known);
+  return has_one_of(path, video_extensions());
 }
 
 bool is_image_file(const std::filesystem::path& path) {
-  static const std::set<std::string> known = {".png", ".jpg",  ".jpeg", ".jpe",  ".jfif", ".bmp",
-                                              ".tif", ".tiff", ".webp", ".ppm",  ".pgm",  ".pnm",
-                                              ".jp2", ".jxl",  ".avif", ".heic", ".heif", ".hif"};
-  return has_one_of(path, known);
+  return has_one_of(path, image_extensions());
 }
 
 bool is_jpeg_name(const std::filesystem::path& path) {

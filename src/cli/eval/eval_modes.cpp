@@ -7,6 +7,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/files/special_file.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -56,7 +57,7 @@ eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& outp
   }
   // Per-clip scores are cached next to the results file or, without one, next to the clips.
   for (const fs::path& beside : {fs::path(options.json_file), options.csv, options.html, folder}) {
-    if (beside.empty() || options.fresh) continue;
+    if (beside.empty() || names_device(beside) || options.fresh) continue;
     evaluation.clips = beside.string() + ".clips";
     break;
   }

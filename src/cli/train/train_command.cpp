@@ -10,6 +10,7 @@
 
 #include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
+#include "cli/train/check_report.h"
 #include "cli/train/closing_advice.h"
 #include "cli/train/data_commands.h"
 #include "cli/train/run_plan.h"
@@ -426,6 +427,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
       train::load_train_config(options->config, options->overrides,
                                makes_data ? train::ConfigUse::data : train::ConfigUse::training,
                                train::supplied_by(extensions));
+  check_report(options->json, config);
   if (options->plan) {
     train::keep_stored_checkpoints(config, options->overrides, /*reports=*/true);
     auto plan = plan_run(config, parse_device(options->device), options->processes, extensions);

@@ -6,11 +6,14 @@
 
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 #include <utility>
 
 #include "core/files/bundled_models.h"
+#include "core/files/copy_permissions.h"
 #include "core/files/name_beside.h"
 #include "core/files/rename_path.h"
+#include "core/files/special_file.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -49,6 +52,7 @@ void WholeFile::finish() {
   check(std::fflush(file_) == 0 && ::fsync(::fileno(file_)) == 0);
   check(std::fclose(std::exchange(file_, nullptr)) == 0);
   const std::filesystem::path part = std::exchange(part_, {});
+  copy_permissions(path_, part);
   if (path_.parent_path().extension().string().starts_with(".part")) {
     rename_path(part, path_);  // An unfinished folder is deleted with all that it holds.
   } else {
@@ -58,6 +62,12 @@ void WholeFile::finish() {
 }
 
 void write_file(const std::filesystem::path& path, const std::string& bytes) {
+  if (names_device(path)) {
+    // Reopening a redirected standard output would write at another offset than our other text.
+    if (path == "/dev/stdout") return fmt::print("{}", bytes);
+    if (std::ofstream(path, std::ios::app) << bytes << std::flush) return;
+    throw Error(fmt::format("{} cannot be written: {}", path.string(), std::strerror(errno)));
+  }
   WholeFile file(path);
   file.write(bytes.data(), bytes.size());
   file.finish();
