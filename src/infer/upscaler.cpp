@@ -24,6 +24,7 @@
 #include "infer/hdr_to_sdr.h"
 #include "infer/native_upscaler.h"
 #include "infer/output_frame.h"
+#include "media/image/alpha.h"
 #include "model/stage_timer.h"
 #include "oasis/core/error.h"
 
@@ -37,6 +38,7 @@ struct Times {
   std::int64_t pts = 0;
   std::int64_t duration = 0;
   std::vector<std::uint8_t> captions;
+  std::vector<float> alpha;  ///< of the source's size; it bypasses the model
 };
 
 struct ReadFrame {
@@ -138,7 +140,8 @@ class Pipeline {
         if (!input_.push({*latest})) return;
       }
       if (more) {
-        const Times times{native.frame.pts, native.frame.duration, native.frame.captions};
+        const Times times{native.frame.pts, native.frame.duration, native.frame.captions,
+                          std::move(native.frame.alpha)};
         const PackedFrame packed = pack(std::move(native), model_.device());
         latest = ReadFrame{packed, times, latest && packed.equals(latest->packed)};
       }
@@ -153,6 +156,11 @@ class Pipeline {
       native.frame.pts = finished->times.pts;
       native.frame.duration = finished->times.duration;
       native.frame.captions = std::move(finished->times.captions);
+      if (!native.yuv) {
+        native.frame.alpha = media::resize_alpha(
+            finished->times.alpha, static_cast<int>(source_.width),
+            static_cast<int>(source_.height), native.frame.width, native.frame.height);
+      }
       sink_.write(native);
     }
   }

@@ -59,6 +59,7 @@ struct FileOptions : UpscaleRequest {
   FileOptions() {
     reading.allow_hdr = true;
     reading.largest_size = true;
+    reading.transparency = media::Transparency::on_black;
     reading.deinterlace = media::Deinterlace::automatic;
   }
 };

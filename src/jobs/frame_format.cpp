@@ -6,6 +6,7 @@
 
 #include "infer/hdr_to_sdr.h"
 #include "infer/output_frame.h"
+#include "media/image/alpha.h"
 #include "media/pixel_aspect.h"
 
 namespace oasis::jobs {
@@ -15,7 +16,9 @@ void resize_frame(media::Frame& frame, Size size, const media::ColorInfo& color)
   const at::Tensor planes = at::from_blob(frame.rgb.data(), {3, 1, frame.height, frame.width});
   const at::Tensor resized = infer::resize_frames(planes, size).contiguous();
   if (!color.is_hdr()) resized.clamp_(0, 1);
-  frame.resize(static_cast<int>(size.width), static_cast<int>(size.height));
+  const int width = static_cast<int>(size.width), height = static_cast<int>(size.height);
+  frame.alpha = media::resize_alpha(frame.alpha, frame.width, frame.height, width, height);
+  frame.resize(width, height);
   std::copy_n(resized.const_data_ptr<float>(), frame.rgb.size(), frame.rgb.begin());
 }
 

@@ -33,9 +33,11 @@ void turn_upright(const Orientation& orientation, Frame& frame, Frame& scratch) 
   scratch.resize(transposed ? frame.height : frame.width, transposed ? frame.width : frame.height);
   scratch.pts = frame.pts;
   scratch.duration = frame.duration;
-  for (int channel = 0; channel < 3; ++channel) {
-    const cv::Mat stored(frame.height, frame.width, CV_32F, frame.plane(channel));
-    cv::Mat upright(scratch.height, scratch.width, CV_32F, scratch.plane(channel));
+  scratch.alpha.resize(frame.alpha.size());
+  for (int channel = 0; channel < (frame.alpha.empty() ? 3 : 4); ++channel) {
+    const auto plane = [&](Frame& of) { return channel < 3 ? of.plane(channel) : of.alpha.data(); };
+    const cv::Mat stored(frame.height, frame.width, CV_32F, plane(frame));
+    cv::Mat upright(scratch.height, scratch.width, CV_32F, plane(scratch));
     if (transposed) {
       cv::transpose(stored, upright);
     } else {

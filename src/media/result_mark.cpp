@@ -9,6 +9,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "stored_bytes.h"
 
@@ -73,14 +74,27 @@ MarkFormat mark_format_of(const fs::path& file) {
   return {jpeg_comment, kJpegEnd};
 }
 
+struct MarkedFile {
+  fs::path path;
+  std::uintmax_t offset = 0;  ///< added to the file's length in the mark
+};
+
 /// Returns the file that holds the mark: `result` itself, or the last frame of an image sequence.
-/// That frame's name is derived from the file count, so a sequence with gaps has no mark.
-fs::path marked_file(const fs::path& result) {
+/// The file count gives that frame's name, or else the offset, so a sequence that has lost a frame
+/// has no mark.
+MarkedFile marked_file(const fs::path& result) {
   std::error_code error;
-  if (!fs::is_directory(result, error)) return result;
-  const auto count = std::distance(fs::directory_iterator(result, error), {});
-  const fs::path exr = result / fmt::format("{:06d}.exr", count);
-  return fs::exists(exr, error) ? exr : result / fmt::format("{:06d}.png", count);
+  if (!fs::is_directory(result, error)) return {result};
+  fs::path last;
+  std::uintmax_t count = 0;
+  for (const auto& entry : fs::directory_iterator(result, error)) {
+    if (count++ == 0 || natural_less(last.string(), entry.path().string())) last = entry.path();
+  }
+  for (const char* extension : {"exr", "png"}) {
+    const fs::path numbered = result / fmt::format("{:06d}.{}", count, extension);
+    if (fs::exists(numbered, error)) return {numbered};
+  }
+  return {last, count};
 }
 
 }  // namespace
@@ -88,7 +102,7 @@ fs::path marked_file(const fs::path& result) {
 bool is_complete_png(const fs::path& path) { return last_bytes(path, kPngEnd.size()) == kPngEnd; }
 
 void mark_result(const fs::path& result, const std::string& work) {
-  const fs::path path = marked_file(result);
+  const auto [path, offset] = marked_file(result);
   const std::uintmax_t size = fs::file_size(path);
   const MarkFormat mark_format = mark_format_of(path);
   const auto marked = [&](std::uintmax_t length) {
@@ -98,19 +112,19 @@ void mark_result(const fs::path& result, const std::string& work) {
   std::fstream file(path, std::ios::binary | std::ios::in | std::ios::out);
   file.seekp(static_cast<std::streamoff>(size - mark_format.end.size()));
   const std::uintmax_t length = size + marked(0).size();
-  file << marked(length) << mark_format.end;
+  file << marked(length + offset) << mark_format.end;
   if (mark_format.wrap == void_element) lengthen_segment(file, head, length);
   file.flush();
   if (!file) throw Error(fmt::format("cannot write {}; is the disk full?", path.string()));
 }
 
 std::string stored_fingerprint(const fs::path& result) {
-  const fs::path path = marked_file(result);
+  const auto [path, offset] = marked_file(result);
   std::error_code error;
   const std::uintmax_t size = fs::file_size(path, error);
   if (error) return {};
   const std::string end = last_bytes(path, kMaxTrailerBytes);
-  const std::size_t length = end.rfind(fmt::format(" {:0{}}", size, kLengthDigits));
+  const std::size_t length = end.rfind(fmt::format(" {:0{}}", size + offset, kLengthDigits));
   if (length == std::string::npos) return {};
   const std::size_t mark = end.substr(0, length).rfind(kMark);
   if (mark == std::string::npos) return {};

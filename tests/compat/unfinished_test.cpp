@@ -123,7 +123,7 @@ TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
   set_times(folder_ / "videos");
   auto index = nlohmann::json::parse(read_file("validated/index.json"));
   index["numbering"] = 2;  // The first resume records that it has checked the clips.
-  for (auto& clip : index["clips"]) clip["transparent"] = false;
+  for (auto& clip : index["clips"]) clip["pages"] = false;
   expect_released_losses("validated");
   EXPECT_EQ(nlohmann::json::parse(read_file("validated/index.json")), index);
   EXPECT_FALSE(fs::exists(folder_ / "validated/best-before-4"));

@@ -9,9 +9,11 @@
 #include <csignal>
 #include <fstream>
 #include <map>
+#include <memory>
 #include <nlohmann/json.hpp>
 
 #include "core/interrupt.h"
+#include "data/media/clip_frames.h"
 #include "media/stored_bytes.h"
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
@@ -69,35 +71,28 @@ TEST_F(Index, FindsACutAtTheLastFrame) {
   EXPECT_THAT(index().clips.at(0).cuts, testing::ElementsAre(5));
 }
 
-TEST_F(Index, WarnsOfTransparencyAlsoFromItsCache) {
-  const auto write = [&](const std::string& name, const std::string& options, bool transparent) {
-    // The left half of the last frame is transparent.
-    const int frames = name.ends_with("photo.png") ? 1 : 3;
-    make_clip("set/" + name,
-              fmt::format("-f lavfi -i \"color=gray:s=16x16,format=rgba,geq=r=128:g=128:b=128:"
-                          "a='255-{}*eq(N,{})*lt(X,8)'\" -frames:v {} {}",
-                          transparent ? 255 : 0, frames - 1, frames, options));
-  };
-  for (const std::string kind : {"opaque", "cutout"}) {
-    write(kind + "-photo.png", "", kind == "cutout");
-    write(kind + "-frames/%d.png", "", kind == "cutout");
-    write(kind + ".mov", "-c:v prores_ks -pix_fmt yuva444p10le", kind == "cutout");
-    write(kind + ".webm", "-pix_fmt yuva420p", kind == "cutout");
-  }
+TEST_F(Index, SamplesOfTransparentClipsAreCompositedOnBlack) {
+  const std::string cutout =
+      "-f lavfi -i \"color=s=16x16,format=rgba,geq=r=128:g=128:b=128:a='255*lt(X,8)'\" -frames:v ";
+  make_clip("set/photo.png", cutout + "1");
+  make_clip("set/frames/%d.png", cutout + "3");
+  make_clip("set/video.webm", cutout + "3 -pix_fmt yuva420p -lossless 1");
   options_.dataset.check = ContentCheck::all;
-  const ClipIndex fresh = index();
-  ASSERT_EQ(fresh.clips.size(), 8U);
-  ASSERT_EQ(fresh.warnings.size(), 1U);
-  for (const char* name : {"cutout-photo.png", "cutout-frames", "cutout.mov", "cutout.webm"}) {
-    EXPECT_THAT(fresh.warnings[0], testing::HasSubstr(name));
+  const ClipIndex found = index();
+  ASSERT_EQ(found.clips.size(), 3U);
+  EXPECT_THAT(found.warnings, testing::Not(testing::Contains(testing::HasSubstr("transparen"))));
+  OpenVideos videos;
+  const cv::Rect whole(0, 0, 16, 16);
+  for (Clip clip : found.clips) {
+    clip.lq = std::make_shared<const Clip>(clip);
+    const degrade::DegradedClip pair = read_pair(videos, clip, 0, 1, whole, 1);
+    degrade::Frames frames{pair.hq[0], pair.lq[0]};
+    if (clip.still) frames.push_back(glide_over(clip, 1, whole, {})[0]);
+    for (const cv::Mat& frame : frames) {
+      EXPECT_NEAR(frame.at<cv::Vec3f>(8, 2)[1], 128, 2) << clip.path;
+      EXPECT_EQ(frame.at<cv::Vec3f>(8, 13)[1], 0) << clip.path;
+    }
   }
-  EXPECT_THAT(fresh.warnings[0], testing::Not(testing::HasSubstr("opaque")));
-  EXPECT_EQ(index().warnings, fresh.warnings);
-
-  auto older = nlohmann::json::parse(read_file("index.json"));
-  for (auto& clip : older["clips"]) ASSERT_EQ(clip.erase("transparent"), 1U);
-  write_file("index.json", older.dump());
-  EXPECT_EQ(index().warnings, fresh.warnings);
 }
 
 TEST_F(Index, RawFilesAreNamedOnlyIfThereIsNoClip) {
@@ -118,6 +113,10 @@ TEST_F(Index, WarnsOfTiffPagesAlsoFromItsCache) {
   for (int run = 0; run < 2; ++run) {
     EXPECT_THAT(index().warnings, testing::ElementsAre(testing::HasSubstr("first page")));
   }
+  auto older = nlohmann::json::parse(read_file("index.json"));
+  ASSERT_EQ(older["clips"][0].erase("pages"), 1U);
+  write_file("index.json", older.dump());
+  EXPECT_THAT(index().warnings, testing::ElementsAre(testing::HasSubstr("first page")));
 }
 
 TEST_F(Index, AVideoCountsAsOftenAsAListNamesIt) {

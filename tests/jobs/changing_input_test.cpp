@@ -39,7 +39,8 @@ TEST_F(ChangingInput, PartsRangesAndPipesAgreeWithOneRun) {
   }
   EXPECT_EQ(frames_of("parts.mkv"), frames_of("whole.mkv"));
 
-  ASSERT_EQ(infer("- piped.mkv --codec ffv1 < in.ts"), 0) << said();
+  ffmpeg("-i in.ts -an -c copy silent.ts");
+  ASSERT_EQ(infer("- piped.mkv --codec ffv1 < silent.ts"), 0) << said();
   expect_clean(watch(at("piped.mkv"), {}), 3, 0.006);
 
   // The range covers 25 progressive frames and 10 fields.

@@ -19,6 +19,9 @@ struct Frame {
   std::int64_t duration = 0;  ///< in the reader's time base; 0 when unknown
   /// Closed captions of this picture as broadcasts carry them (ATSC A/53, `cc_data`); mostly none.
   std::vector<std::uint8_t> captions = {};
+  /// Opacity, `[height, width]` in [0, 1]; `rgb` is not premultiplied. Empty: opaque. A reader
+  /// fills it in only with `Transparency::keep`, and only PNG images are written with it.
+  std::vector<float> alpha = {};
 
   /// Sets the size and makes `rgb` as long as it needs; contents are unspecified afterwards.
   void resize(int new_width, int new_height) {

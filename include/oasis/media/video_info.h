@@ -62,7 +62,7 @@ struct VideoInfo {
   std::int64_t start_pts = 0;    ///< time of the first frame
   double duration_seconds = 0;   ///< an estimate from headers; 0 when unknown
   int rotation = 0;              ///< clockwise turn already applied: 0, 90, 180, 270
-  bool has_alpha = false;        ///< alpha was in the source and is dropped
+  bool has_alpha = false;        ///< the source has an alpha channel, which may be opaque
   bool interlaced = false;
   bool variable_frame_rate = false;  ///< from headers
   bool image_folder = false;

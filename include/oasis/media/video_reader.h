@@ -20,6 +20,15 @@ enum class Deinterlace {
   on,         ///< where the pictures show it
 };
 
+/// What a reader does with an alpha channel. Frames whose alpha is 0.95 or more everywhere are
+/// opaque, and keep their values. An alpha channel that is zero in the first, middle and last
+/// frames is unused, as in screen captures, and is ignored.
+enum class Transparency {
+  ignore,    ///< frames show the stored colours, also those under transparent pixels
+  on_black,  ///< frames are composited on black
+  keep,      ///< `Frame::alpha` is filled in, and transparent pixels take the surrounding colours
+};
+
 struct ReaderOptions {
   int threads = 0;  ///< for decoding; 0: as many as processors
   /// "cuda", "vaapi" or another device type of FFmpeg that decodes; files that it cannot decode go
@@ -39,6 +48,7 @@ struct ReaderOptions {
   /// The display aspect ratio of all frames of a file, before rotation and filters; 0: as the file
   /// states it at its start.
   Rational display_aspect = {};
+  Transparency transparency = Transparency::ignore;  ///< applies after `filter`
 };
 
 /// Frames of a video file (whatever FFmpeg reads), of one image, or of a folder of images in

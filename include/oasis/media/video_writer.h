@@ -56,6 +56,9 @@ struct WriterOptions {
   std::vector<std::filesystem::path> peer_parts = {};
   /// Of a video's encoder. The output of x264, x265 and libvpx depends on their number.
   int threads = 4;
+  /// The images of a folder are named like these files, which `Frame::pts` indexes. Empty: they are
+  /// numbered.
+  std::vector<std::filesystem::path> named_like = {};
 };
 
 /// Writes a video by file name (`.mp4`, `.mkv`, `.mov`, `.webm`), or PNG images into a folder (a

@@ -45,10 +45,10 @@ cv::Mat antialiased_bicubic(const cv::Mat& frame, int scale) {
 degrade::Frames read_either(OpenVideos& videos, const Clip& clip, std::int64_t first,
                             std::int64_t count, const cv::Rect& block, std::int64_t interval) {
   if (!clip.still) return read_block(videos, clip, first, count, block, interval);
-  const media::Image image = media::read_image(clip.path);
-  check_size(clip, image.frame);
+  const media::Frame image = media::read_on_black(clip.path);
+  check_size(clip, image);
   degrade::Frames frames;
-  frames.assign(static_cast<std::size_t>(count), cut_picture(image.frame, block));
+  frames.assign(static_cast<std::size_t>(count), cut_picture(image, block));
   return frames;
 }
 
@@ -112,9 +112,9 @@ degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t fi
 
 degrade::Frames glide_over(const Clip& photo, std::int64_t count, const cv::Rect& block,
                            const CameraPath& path) {
-  const media::Image image = media::read_image(photo.path);
-  check_size(photo, image.frame);
-  const cv::Mat whole = cut_picture(image.frame, {0, 0, photo.width, photo.height});
+  const media::Frame image = media::read_on_black(photo.path);
+  check_size(photo, image);
+  const cv::Mat whole = cut_picture(image, {0, 0, photo.width, photo.height});
   const double direction = 2.0 * std::numbers::pi * path.angle;
   const double pixels = 4.0 * path.speed;
   const double zoom_step = 0.01 * (path.zoom - 0.5);

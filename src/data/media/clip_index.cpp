@@ -28,6 +28,7 @@
 #include "data/media/image_sequence.h"
 #include "data/media/look_at_file.h"
 #include "media/decode/older_numbering.h"
+#include "media/image/tiff_directories.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -56,14 +57,12 @@ Found found_of(const Json& item, const fs::path& file) {
   if (item.contains("matrix")) {
     found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
   }
-  if (item.contains("transparent")) {
-    found.ignored = IgnoredContent{item.at("transparent"), item.contains("pages")};
-  }
+  if (item.contains("pages")) found.pages = item.at("pages").get<bool>();
   return found;
 }
 
 Json item_of(const std::string& key, const Found& found) {
-  const auto& [clip, problem, tag, ignored] = found;
+  const auto& [clip, problem, tag, pages] = found;
   Json item = {{"key", key},
                {"path", utf8_name(clip.path)},
                {"width", clip.width},
@@ -79,13 +78,13 @@ Json item_of(const std::string& key, const Found& found) {
     item["key_frames"].push_back({number, pts, position});
   }
   if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
-  if (ignored) item["transparent"] = ignored->transparency;
-  if (ignored && ignored->pages) item["pages"] = true;
+  if (pages) item["pages"] = *pages;
   return item;
 }
 
-Found with_ignored_content(Found found) {
-  if (!found.problem && !found.ignored) found.ignored = find_ignored_content(found.clip.path);
+Found with_pages(Found found) {
+  if (found.problem || found.pages.has_value()) return found;
+  found.pages = !media::describe_unread_pages(found.clip.path).empty();
   return found;
 }
 
@@ -98,7 +97,7 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
                               done <= expected ? fmt::format("/{}", expected) : ""));
   };
   const auto read = [&] {
-    return with_ignored_content(
+    return with_pages(
         look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames));
   };
   if (!options.shared || ::access(path.c_str(), R_OK) != 0) return read();
@@ -192,8 +191,8 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
       const auto older = known.find(files[i].first);
       const bool is_new = older == known.end();
       lock.unlock();
-      Found found = with_ignored_content(
-          is_new ? look_up(files[i].second, options, settings, progress) : older->second);
+      Found found = with_pages(is_new ? look_up(files[i].second, options, settings, progress)
+                                      : older->second);
       progress.note("");
       lock.lock();
       changed |= !found.problem;
@@ -393,7 +392,7 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
     write_cache(cache, settings, known);
   }
   std::erase_if(unknown, [&](const auto& file) {
-    return known.contains(file.first) && known.at(file.first).ignored;
+    return known.contains(file.first) && known.at(file.first).pages.has_value();
   });
   if (!unknown.empty()) {
     look_at_all({unknown.begin(), unknown.end()}, options, cache, settings, known);
@@ -401,7 +400,7 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   if (add_matrices(selected, options.threads, known)) write_cache(cache, settings, known);
 
   std::vector<Clip> refused;
-  std::set<std::string> transparent, paged;
+  std::set<std::string> paged;
   for (const auto& [found, hq_key, lq_key] : selected) {
     const Found& hq = known.at(hq_key);
     Clip clip = hq.clip;
@@ -420,23 +419,17 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
     } else {
       index.clips.push_back(std::move(clip));
       for (const Found* used : {&hq, lq_key.empty() ? &hq : &known.at(lq_key)}) {
-        const IgnoredContent ignored = used->ignored.value_or(IgnoredContent{});
-        if (ignored.transparency) transparent.insert(used->clip.path);
-        if (ignored.pages) paged.insert(used->clip.path);
+        if (used->pages.value_or(false)) paged.insert(used->clip.path);
       }
     }
   }
-  // These warnings come first, because training shows only the first few.
-  const auto warn_of = [&](const std::set<std::string>& clips, const std::string& text) {
-    if (clips.empty()) return;
-    const std::size_t shown = options.dataset.check == ContentCheck::all ? clips.size() : 3;
-    index.warnings.insert(index.warnings.begin(),
-                          text + short_list({clips.begin(), clips.end()}, shown));
-  };
-  warn_of(paged, "only the first page of a TIFF file is read; split those with several pages: ");
-  warn_of(transparent,
-          "transparency is ignored, so samples show the colours under transparent pixels; "
-          "composite these clips on a background first: ");
+  if (!paged.empty()) {  // This warning comes first, because training shows only the first few.
+    const std::size_t shown = options.dataset.check == ContentCheck::all ? paged.size() : 3;
+    index.warnings.insert(
+        index.warnings.begin(),
+        "only the first page of a TIFF file is read; split those with several pages: " +
+            short_list({paged.begin(), paged.end()}, shown));
+  }
   index.fitting = limits_of(std::move(refused), options);
   return index;
 }

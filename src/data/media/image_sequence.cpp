@@ -39,7 +39,7 @@ std::vector<std::int64_t> numbers_in(const fs::path& image) {
 // Returns nullopt for an unreadable image. The error is reported later, when the image is used.
 std::optional<media::Frame> decoded(const fs::path& image) {
   try {
-    return media::read_image(image).frame;
+    return media::read_on_black(image);
   } catch (const Error&) {
     return std::nullopt;
   }

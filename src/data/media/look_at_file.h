@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "data/clip_index.h"
-#include "data/media/ignored_content.h"
 #include "data/media/pair_matrix.h"
 
 namespace oasis::data {
@@ -22,7 +21,8 @@ struct Found {
   Clip clip;
   std::optional<ClipProblem> problem;
   std::optional<MatrixTag> matrix = {};        ///< read only for pairs of videos
-  std::optional<IgnoredContent> ignored = {};  ///< absent from the indexes of earlier releases
+  /// Whether a TIFF file has pages after its first, which are not read. Older indexes do not say.
+  std::optional<bool> pages = {};
 };
 
 /// Receives the number of frames decoded so far, and the number that the file states, or 0.

@@ -19,6 +19,7 @@ media::ReaderOptions clip_reading(bool allow_hdr, bool deinterlace) {
   options.threads = 1;
   options.allow_hdr = allow_hdr;
   options.quiet = true;
+  options.transparency = media::Transparency::on_black;
   if (deinterlace) options.deinterlace = media::Deinterlace::automatic;
   return options;
 }

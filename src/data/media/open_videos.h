@@ -10,8 +10,8 @@
 
 namespace oasis::data {
 
-/// Reader options for dataset clips: one decoder thread, and no warnings, since indexing has
-/// reported them already.
+/// Reader options for dataset clips: one decoder thread, a black background, and no warnings, since
+/// indexing has reported them already.
 media::ReaderOptions clip_reading(bool allow_hdr = true, bool deinterlace = false);
 
 /// A thread-safe pool of open readers, for videos that are slow to open or to seek in. A reader

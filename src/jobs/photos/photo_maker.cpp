@@ -14,8 +14,10 @@
 #include "media/file_kind.h"
 #include "media/image/exif.h"
 #include "media/image/further_pictures.h"
+#include "media/image/image_header.h"
 #include "media/image/image_io.h"
 #include "media/part_path.h"
+#include "media/pixel_aspect.h"
 #include "oasis/core/error.h"
 
 namespace oasis::jobs {
@@ -77,9 +79,16 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   infer::UpscaleSettings settings = run_.frames();
   made.result = settings.output = photo_size(made.source, options_.size, rules_.scale);
   const Size input = network_input(made.source, made.result, options_.size, rules_.scale);
+  media::VideoInfo shape;
+  shape.width = photo.picture.width;
+  shape.height = photo.picture.height;
+  shape.sample_aspect = media::read_picture_header(job.input).upright_aspect();
   resize_frame(photo.picture, input);
   if (photo.alpha.width > 0) resize_frame(photo.alpha, input);
-  const media::PhotoFormat format = format_of(photo, job.output, made.result, options_.writing);
+  media::PhotoFormat format = format_of(photo, job.output, made.result, options_.writing);
+  if (shape.sample_aspect != media::Rational{1, 1}) {
+    format.sample_aspect = media::pixel_aspect(shape, format.width, format.height);
+  }
   if (photo.alpha.width > 0 && !format.alpha) {
     report.warn(
         fmt::format("{}: JPEG has no transparency, so the image gets a white background; a name "

@@ -22,6 +22,7 @@
 #include "media/decode/older_numbering.h"
 #include "media/decode/older_reading.h"
 #include "media/decode/prevailing_aspect.h"
+#include "media/decode/stream_reader.h"
 #include "media/encode/output_codec.h"
 #include "media/encode/size_limits.h"
 #include "media/file_kind.h"
@@ -66,6 +67,11 @@ media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierCh
   set_threads(shares.model);
   media::ReaderOptions reading = options.reading;
   reading.threads = shares.reader;
+  const bool writes_png = media::names_images(options.output) &&
+                          !media::is_jpeg_name(options.output) && options.writing.codec != "exr";
+  reading.transparency = earlier.older_images ? media::Transparency::ignore
+                         : writes_png         ? media::Transparency::keep
+                                              : media::Transparency::on_black;
   if (earlier.older_reader) media::read_as_before(earlier.filters, reading);
   return reading;
 }
@@ -93,6 +99,31 @@ void resolve_aspect(const FileOptions& options, JobPlan& plan) {
       media::prevailing_aspect(options.input, plan.reading, options.range);
   if (aspect.num > 0) plan.reading.display_aspect = aspect;
   add_warning(plan, warning);
+}
+
+/// Continues a job with `EarlierChoices::older_images` as it began, and says what that loses.
+void keep_older_images(const FileOptions& options, JobPlan& plan) {
+  if (plan.source.has_alpha) {
+    add_warning(plan,
+                "an earlier version began this job, so any transparency is dropped in all of its "
+                "frames; to keep it, start from scratch");
+  }
+  if (plan.source.sample_aspect == media::Rational{1, 1}) return;
+  if (!plan.source.image_folder && !media::names_images(options.output)) return;
+  if (plan.source.image_folder) plan.source.sample_aspect = {1, 1};
+  add_warning(plan,
+              "an earlier version began this job and did not record that the pixels are not "
+              "square; to keep the aspect ratio, start from scratch");
+}
+
+/// Returns the input's images if a folder output keeps their names, because numbering them anew
+/// would close the gaps.
+std::vector<std::filesystem::path> images_with_kept_names(const FileOptions& options,
+                                                          const media::VideoInfo& source) {
+  if (!source.image_folder || !media::names_picture_folder(options.output)) return {};
+  std::vector<std::filesystem::path> images = media::pictures_in(options.input);
+  if (!media::are_numbered_with_gaps(images)) images.clear();
+  return images;
 }
 
 std::unique_ptr<media::RangedReader> open_range(const FileOptions& options,
@@ -237,6 +268,15 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   auto reader = keeps_cut_frames ? media::open_with_cut_frames(options.input, plan.reading)
                                  : media::VideoReader::open(options.input, plan.reading);
   plan.source = reader->info();
+  auto* const stream = dynamic_cast<media::StreamReader*>(reader.get());
+  const bool holds_audio =
+      !media::names_images(options.output) && !media::names_y4m(options.output);
+  if (stream != nullptr && holds_audio) stream->refuse_piped_audio();
+  if (earlier.older_images) {
+    keep_older_images(options, plan);
+  } else {
+    plan.writing.named_like = images_with_kept_names(options, plan.source);
+  }
   auto range = open_range(options, earlier, *reader, plan);
 
   // A mistake in the output's options is reported before any download or training.
@@ -273,9 +313,8 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   if (plan.writing.crf >= 0 && !media::has_crf(plan.writing.codec)) {
     add_warning(plan, "--crf has no effect on the codec " + plan.writing.codec);
   }
-  plan.writing.range = media::names_images(options.output) || media::names_y4m(options.output)
-                           ? range->pts_range()
-                           : media::copied_range(options.input, options.range, *range);
+  plan.writing.range =
+      holds_audio ? media::copied_range(options.input, options.range, *range) : range->pts_range();
   if (plan.writing.range && plan.writing.range->end == media::kUntilLastFrame &&
       options.range.first_second == 0) {
     plan.excerpt_frames = options.range.end_frame - options.range.first_frame;

@@ -70,11 +70,12 @@ const std::vector<PlanField>& plan_fields() {
     {.key = "photos", .affects = kOfPhoto,
      .requested = [](Asked) -> Text { return kPhotoVersion; }},
     {.key = "reader",
-     .recorded = [](Planned) -> Text { return "4"; },
+     .recorded = [](Planned) -> Text { return "5"; },
      .adopt = [](const Text& text, EarlierChoices& to) {
        to.older_reader = text == "1";
        to.older_selection = text == "1" || text == "2";
        to.older_numbering = to.older_selection || text == "3";
+       to.older_images = to.older_numbering || text == "4";
      }},
     {.key = "duplicate frames",
      .recorded = [](Planned) -> Text { return "reused"; },

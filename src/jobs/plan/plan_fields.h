@@ -52,6 +52,9 @@ struct EarlierChoices {
   /// the first frame after its start time instead of the frame on screen.
   bool older_selection = false;
   bool older_numbering = false;  ///< up to release 0.9.0; see `media/decode/older_numbering.h`
+  /// Up to release 0.14.0, transparency was dropped, images had square pixels, and an output folder
+  /// was always numbered.
+  bool older_images = false;
   /// Whether the job reuses the output for repeated frames. Up to release be821bc3, only per-frame
   /// models did.
   bool reused_repeats = false;

@@ -160,6 +160,10 @@ bool FrameFilter::receive(AVFrame& frame) {
   return true;
 }
 
+AVPixelFormat FrameFilter::format() const {
+  return static_cast<AVPixelFormat>(av_buffersink_get_format(out_));
+}
+
 void FrameFilter::restart() {
   graph_.reset();
   earlier_.clear();

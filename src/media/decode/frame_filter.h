@@ -47,6 +47,7 @@ class FrameFilter {
   AVRational time_base() const { return time_base_; }
   AVRational frame_rate() const { return frame_rate_; }
   AVRational sample_aspect() const { return sample_aspect_; }
+  AVPixelFormat format() const;
 
  private:
   void build(const AVFrame& frame);

@@ -11,6 +11,7 @@
 #include "media/av_versions.h"
 #include "media/decode/display_aspect.h"
 #include "media/decode/entry_point.h"
+#include "media/decode/later_alpha.h"
 #include "media/decode/survey.h"
 #include "media/image/undeveloped.h"
 #include "media/stream_address.h"
@@ -41,7 +42,7 @@ void decode_on(const std::string& hardware, AVCodecContext& decoder) {
 }  // namespace
 
 StreamReader::StreamReader(const std::string& path, const ReaderOptions& options,
-                           bool keeps_cut_frames)
+                           bool keeps_cut_frames, bool judges_alpha)
     : path_(path),
       options_(options),
       keeps_cut_frames_(keeps_cut_frames),
@@ -56,7 +57,6 @@ StreamReader::StreamReader(const std::string& path, const ReaderOptions& options
   }
   stream_ = source_.file().streams[index];
   leave_out_other_streams();
-  tell_of_other_streams();
   open_decoder(thread_count(options.threads));
   has_picture_ = decode();
   if (!has_picture_) {
@@ -64,7 +64,9 @@ StreamReader::StreamReader(const std::string& path, const ReaderOptions& options
                 fmt::format("no frame of {} can be decoded; the file is damaged or empty", path));
   }
   describe(*picture_);
+  if (judges_alpha) judge_alpha();
   set_up_filters();
+  tell_of_other_streams();
   tell_of_pictures();
 }
 
@@ -87,9 +89,28 @@ void StreamReader::leave_out_other_streams() {
 }
 
 void StreamReader::tell_of_other_streams() {
-  if (told_of_pipe_ || source_.file().nb_streams < 2 || !is_pipe(path_)) return;
-  told_of_pipe_ = true;
-  warn(fmt::format("{}: only the video is read from a pipe, not its audio or subtitles", path_));
+  const AVFormatContext& file = source_.file();
+  if (file.nb_streams < 2 || !is_pipe(path_)) return;
+  for (unsigned i = 0; refuses_audio_ && i < file.nb_streams; ++i) {
+    if (file.streams[i]->codecpar->codec_type != AVMEDIA_TYPE_AUDIO) continue;
+    throw Error(ExitCode::usage,
+                fmt::format("{} has audio, which cannot be copied from a pipe: pass a file, or "
+                            "send only the video (ffmpeg -an)",
+                            path_ == "-" ? "standard input" : path_));
+  }
+  if (std::exchange(told_of_pipe_, true)) return;
+  warn(fmt::format("{}: only the video is read from a pipe, not its other streams", path_));
+}
+
+void StreamReader::refuse_piped_audio() {
+  refuses_audio_ = true;
+  tell_of_other_streams();
+}
+
+bool StreamReader::needs_libvpx() const {
+  const AVCodecID codec = stream_->codecpar->codec_id;
+  return options_.transparency != Transparency::ignore && has_webm_alpha() &&
+         (codec == AV_CODEC_ID_VP8 || codec == AV_CODEC_ID_VP9);
 }
 
 void StreamReader::open_decoder(int threads) {
@@ -97,6 +118,16 @@ void StreamReader::open_decoder(int threads) {
     throw Error(ExitCode::unreadable_input, explain_linear_light(path_));
   }
   const AVCodec* codec = avcodec_find_decoder(stream_->codecpar->codec_id);
+  if (needs_libvpx()) {
+    const bool vp8 = stream_->codecpar->codec_id == AV_CODEC_ID_VP8;
+    codec = avcodec_find_decoder_by_name(vp8 ? "libvpx" : "libvpx-vp9");
+    if (codec == nullptr) {
+      throw Error(ExitCode::unreadable_input,
+                  fmt::format("{} has an alpha channel that only libvpx decodes; use an FFmpeg "
+                              "that was built with libvpx",
+                              path_));
+    }
+  }
   if (codec == nullptr) {
     throw Error(
         ExitCode::unreadable_input,
@@ -114,6 +145,23 @@ void StreamReader::open_decoder(int threads) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("cannot decode {} ({}): {}", path_, codec->name, av_message(error)));
   }
+}
+
+bool StreamReader::can_reread() const {
+  const AVFormatContext& file = source_.file();
+  const bool seekable = file.pb != nullptr && file.pb->seekable != 0 && file.duration > 0;
+  return can_survey(path_, file) || (seekable && !is_pipe(path_));
+}
+
+ClipAlpha::Planes StreamReader::later_alpha() const {
+  if (!can_reread() || !picture_kind(*picture_, *stream_->codecpar).has_alpha) return {};
+  return read_later_alpha(path_, info_, options_.threads);
+}
+
+void StreamReader::judge_alpha() {
+  if (options_.transparency == Transparency::ignore) return;
+  alpha_ = ClipAlpha(options_.transparency, read_alpha(*picture_), [&] { return later_alpha(); });
+  assumes_unused_alpha_ = alpha_.is_ignored() && !can_reread();
 }
 
 void StreamReader::note_damage(const std::string& what) {
@@ -181,6 +229,16 @@ bool StreamReader::decode() {
       } else if (!options_.hardware.empty() && pictures_ == 0) {
         warn(fmt::format("{}: {} cannot decode this video; using the CPU", path_,
                          options_.hardware));
+      }
+      // VP8 is always BT.601, which libvpx does not report.
+      if (decoder_->codec_id == AV_CODEC_ID_VP8 && needs_libvpx()) {
+        picture_->colorspace = AVCOL_SPC_BT470BG;
+      }
+      if (assumes_unused_alpha_ && !is_invisible(read_alpha(*picture_))) {
+        throw Error(ExitCode::unreadable_input,
+                    fmt::format("{} starts with a fully transparent frame, which in a pipe or "
+                                "stream cannot be told from an unused alpha channel: pass a file",
+                                path_));
       }
       check_aspect();
       return true;
@@ -329,6 +387,7 @@ void StreamReader::match_size(Frame& frame) {
     cv::Mat to(info_.height, info_.width, CV_32F, scratch_.plane(channel));
     cv::resize(from, to, to.size(), 0, 0, cv::INTER_CUBIC);
   }
+  scratch_.alpha = resize_alpha(frame.alpha, frame.width, frame.height, info_.width, info_.height);
   scratch_.pts = frame.pts;
   scratch_.duration = frame.duration;
   std::swap(frame, scratch_);
@@ -375,8 +434,21 @@ bool StreamReader::has_final_shape() const {
          picture_->height == info_.height;
 }
 
+bool StreamReader::take_alpha(Frame& frame) {
+  frame.alpha = alpha_.is_ignored() ? std::vector<float>() : read_alpha(*picture_);
+  if (!is_opaque(frame.alpha)) return false;
+  frame.alpha =
+      alpha_.of_opaque_frame(static_cast<std::size_t>(picture_->width) * picture_->height);
+  // An opaque frame is converted exactly like one from FFmpeg's own decoder, which has no alpha.
+  if (picture_->format == AV_PIX_FMT_YUVA420P && needs_libvpx()) {
+    picture_->format = AV_PIX_FMT_YUV420P;
+  }
+  return true;
+}
+
 void StreamReader::import(Frame& frame) {
   converter_.to_frame(*picture_, frame);
+  alpha_.apply(frame);
   av_frame_unref(picture_.get());
   turn_upright(orientation_, frame, scratch_);
   match_size(frame);
@@ -399,7 +471,7 @@ void StreamReader::convert(FrameHandle picture, Frame& frame) {
   const AVFrameSideData* data = av_frame_get_side_data(picture_.get(), AV_FRAME_DATA_A53_CC);
   if (data != nullptr) captions.assign(data->data, data->data + data->size);
   complete_tags(info_.color);
-  yuv_ = has_final_shape() ? yuv_image_of(*picture_) : std::nullopt;
+  yuv_ = take_alpha(frame) && has_final_shape() ? yuv_image_of(*picture_) : std::nullopt;
   if (yuv_ && !converts_yuv_) {
     av_frame_unref(picture_.get());
   } else {
@@ -411,7 +483,7 @@ void StreamReader::convert(FrameHandle picture, Frame& frame) {
 bool StreamReader::next_bytes(Frame& frame, std::uint8_t* rgb) {
   if (!take_picture(frame)) return false;
   complete_tags(info_.color);
-  if (has_final_shape()) {
+  if (take_alpha(frame) && has_final_shape()) {
     converter_.to_bytes(*picture_, rgb);
     av_frame_unref(picture_.get());
   } else {

@@ -10,6 +10,7 @@
 #include "media/decode/deinterlacer.h"
 #include "media/decode/frame_filter.h"
 #include "media/decode/packet_reader.h"
+#include "media/image/alpha.h"
 #include "media/orientation.h"
 #include "media/yuv_image.h"
 #include "oasis/media/frame_range.h"
@@ -20,9 +21,10 @@ namespace oasis::media {
 /// The default video stream of a file, decoded by FFmpeg.
 class StreamReader final : public VideoReader {
  public:
-  /// `keeps_cut_frames`: see `had_cut_frames`.
-  StreamReader(const std::string& path, const ReaderOptions& options,
-               bool keeps_cut_frames = false);
+  /// `keeps_cut_frames`: see `had_cut_frames`. Without `judges_alpha`, the alpha channel is decoded
+  /// but not applied, and the file is not searched for whether it is used.
+  StreamReader(const std::string& path, const ReaderOptions& options, bool keeps_cut_frames = false,
+               bool judges_alpha = true);
 
   const VideoInfo& info() const override { return info_; }
   bool next(Frame& frame) override;
@@ -47,6 +49,10 @@ class StreamReader final : public VideoReader {
   /// The frame that `next` gave last, as decoded. None if it has another format, or had to be
   /// rotated or resized.
   const std::optional<YuvImage>& last_yuv() const { return yuv_; }
+
+  /// Throws `Error` (`usage`) if the input is a pipe with audio, now or when such a stream starts.
+  /// A pipe's audio cannot be copied to an output, since that takes a second reader.
+  void refuse_piped_audio();
 
   /// Whether the file, or a frame so far, was flagged as interlaced.
   bool met_interlacing() const { return told_of_fields_; }
@@ -79,6 +85,18 @@ class StreamReader final : public VideoReader {
   /// The index of the video stream, or -1. Reads up to its first packet if it starts late.
   int find_video_stream();
   void open_decoder(int threads);
+  bool has_webm_alpha() const;
+  /// Whether the options need WebM's alpha channel, which FFmpeg's own decoders skip.
+  bool needs_libvpx() const;
+  bool can_reread() const;
+  /// The alpha planes of the middle and last frames; none if the input cannot be read again.
+  ClipAlpha::Planes later_alpha() const;
+  /// Sets `alpha_`, while `picture_` is the first frame.
+  void judge_alpha();
+  /// Whether the video is transparent, and `filters` would drop its alpha channel without using it.
+  bool would_reveal_hidden_colors(const std::string& filters, const FrameFilter::Source& source);
+  /// Gives `frame` the alpha plane of `picture_`, and returns whether it is opaque.
+  bool take_alpha(Frame& frame);
   void leave_out_other_streams();
   /// Empties the decoder after a seek. `at_key`: the caller waits for a known keyframe.
   void restart_decoder(bool at_key);
@@ -139,6 +157,9 @@ class StreamReader final : public VideoReader {
   std::unique_ptr<FrameFilter> filter_;         ///< null: none
   ColorInfo decoded_color_;                     ///< before them
   ColorConverter converter_;
+  ClipAlpha alpha_;
+  bool assumes_unused_alpha_ = false;  ///< from the first frame alone, as in a pipe
+  bool refuses_audio_ = false;
   std::optional<YuvImage> yuv_;
   bool converts_yuv_ = true;
   Orientation orientation_;

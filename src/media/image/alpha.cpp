@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <opencv2/imgproc.hpp>
 
-#include "core/interrupt.h"
 #include "media/color/picture_kind.h"
 
 namespace oasis::media {
 namespace {
+
+constexpr float kLeastOpaque = 0.95F;
 
 /// Inpaints `values` `[h, w]` from an image pyramid, given `weights` in [0, 1]. A pixel of weight 1
 /// keeps its value; the others are blended with the averages of ever larger neighbourhoods.
@@ -49,39 +50,30 @@ std::vector<float> read_alpha(const AVFrame& image) {
   return alpha;
 }
 
-bool has_transparent_frame(const std::string& path) {
-  const InputHandle file = open_input(path);
-  const int index = default_video_stream(*file);
-  if (index < 0) return false;
-  const AVCodecParameters& stored = *file->streams[index]->codecpar;
-  const AVCodec* codec = avcodec_find_decoder(stored.codec_id);
-  const auto* format = av_pix_fmt_desc_get(static_cast<AVPixelFormat>(stored.format));
-  if (av_dict_get(file->streams[index]->metadata, "alpha_mode", nullptr, 0) != nullptr &&
-      (stored.codec_id == AV_CODEC_ID_VP8 || stored.codec_id == AV_CODEC_ID_VP9)) {
-    // Only libvpx decodes the alpha channel of WebM.
-    codec =
-        avcodec_find_decoder_by_name(stored.codec_id == AV_CODEC_ID_VP8 ? "libvpx" : "libvpx-vp9");
-    if (codec == nullptr) return true;
-  } else if (format == nullptr || (format->flags & AV_PIX_FMT_FLAG_ALPHA) == 0) {
-    return false;
+bool is_opaque(const std::vector<float>& alpha) {
+  return std::ranges::all_of(alpha, [](float value) { return value >= kLeastOpaque; });
+}
+
+bool is_invisible(const std::vector<float>& alpha) {
+  return !alpha.empty() && std::ranges::all_of(alpha, [](float value) { return value == 0; });
+}
+
+std::vector<float> resize_alpha(const std::vector<float>& alpha, int width, int height,
+                                int new_width, int new_height) {
+  if (alpha.empty()) return {};
+  const cv::Mat plane = cv::Mat(alpha).reshape(1, height);
+  const cv::Size size(new_width, new_height);
+  cv::Mat resized, lowest, highest;
+  cv::resize(plane, resized, size, 0, 0, new_width < width ? cv::INTER_AREA : cv::INTER_CUBIC);
+  if (new_width >= width) {  // Clamping to the neighbours' range removes the kernel's ringing.
+    cv::erode(plane, lowest, cv::Mat());
+    cv::dilate(plane, highest, cv::Mat());
+    cv::resize(lowest, lowest, size, 0, 0, cv::INTER_NEAREST);
+    cv::resize(highest, highest, size, 0, 0, cv::INTER_NEAREST);
+    cv::max(resized, lowest, resized);
+    cv::min(resized, highest, resized);
   }
-  const CodecHandle decoder(avcodec_alloc_context3(codec));
-  avcodec_parameters_to_context(decoder.get(), &stored);
-  if (avcodec_open2(decoder.get(), codec, nullptr) < 0) return false;
-  const FrameHandle frame = new_frame();
-  for (const PacketHandle packet = new_packet(); av_read_frame(file.get(), packet.get()) >= 0;
-       av_packet_unref(packet.get())) {
-    throw_if_interrupted();
-    if (packet->stream_index == index) avcodec_send_packet(decoder.get(), packet.get());
-    while (avcodec_receive_frame(decoder.get(), frame.get()) == 0) {
-      const std::vector<float> alpha = read_alpha(*frame);
-      if (alpha.empty()) continue;
-      // Lossy codecs store "opaque" inexactly, and an unused alpha channel may be zero throughout.
-      const auto [least, most] = std::ranges::minmax(alpha);
-      if (least < 0.95F && most > 0) return true;
-    }
-  }
-  return false;
+  return {resized.ptr<float>(), resized.ptr<float>() + resized.total()};
 }
 
 void spread_colors(Frame& image, const std::vector<float>& alpha) {
@@ -92,6 +84,34 @@ void spread_colors(Frame& image, const std::vector<float>& alpha) {
     cv::Mat plane(image.height, image.width, CV_32F, image.plane(channel));
     fill_gaps(plane, weights).copyTo(plane);
   }
+}
+
+ClipAlpha::ClipAlpha(Transparency transparency, const std::vector<float>& first,
+                     const std::function<Planes()>& read_later)
+    : transparency_(transparency) {
+  if (is_ignored() || (transparency == Transparency::on_black && !is_invisible(first))) return;
+  Planes planes = is_opaque(first) || is_invisible(first) ? read_later() : Planes();
+  planes.push_back(first);
+  if (std::ranges::all_of(planes, is_invisible)) transparency_ = Transparency::ignore;
+  in_all_frames_ = transparency_ == Transparency::keep && !std::ranges::all_of(planes, is_opaque);
+}
+
+void ClipAlpha::apply(Frame& frame) const {
+  if (is_ignored() || is_opaque(frame.alpha)) {
+    frame.alpha = of_opaque_frame(frame.plane_size());
+  } else if (transparency_ == Transparency::keep) {
+    spread_colors(frame, frame.alpha);
+  } else {
+    for (int channel = 0; channel < 3; ++channel) {
+      float* values = frame.plane(channel);
+      for (const float alpha : frame.alpha) *values++ *= alpha < kLeastOpaque ? alpha : 1;
+    }
+    frame.alpha.clear();
+  }
+}
+
+std::vector<float> ClipAlpha::of_opaque_frame(std::size_t pixels) const {
+  return std::vector<float>(in_all_frames_ ? pixels : 0, 1);
 }
 
 }  // namespace oasis::media

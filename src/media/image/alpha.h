@@ -1,10 +1,12 @@
 #pragma once
 
-#include <string>
+#include <cstddef>
+#include <functional>
 #include <vector>
 
-#include "media/av_handles.h"
-#include "oasis/media/frame.h"
+#include "oasis/media/video_reader.h"
+
+struct AVFrame;
 
 namespace oasis::media {
 
@@ -12,12 +14,43 @@ namespace oasis::media {
 /// format has an alpha channel.
 std::vector<float> read_alpha(const AVFrame& image);
 
-/// Whether any frame of a video is partly transparent. Only a video with an alpha channel or a
-/// palette is decoded. Throws `Error` (`unreadable_input`) if it cannot be opened.
-bool has_transparent_frame(const std::string& path);
+/// Whether an alpha plane is empty, or at least 0.95 everywhere: lossy codecs store 1 inexactly.
+bool is_opaque(const std::vector<float>& alpha);
+
+/// Whether there is an alpha plane, and it is zero everywhere.
+bool is_invisible(const std::vector<float>& alpha);
+
+/// Resamples an alpha plane bicubically. Opaque and fully transparent areas stay exactly so.
+std::vector<float> resize_alpha(const std::vector<float>& alpha, int width, int height,
+                                int new_width, int new_height);
 
 /// Fills transparent pixels with the surrounding colours. Files store arbitrary values there, often
 /// black, which would bleed into visible edges during upscaling.
 void spread_colors(Frame& image, const std::vector<float>& alpha);
+
+/// Applies a `Transparency` to the frames of one clip.
+class ClipAlpha {
+ public:
+  using Planes = std::vector<std::vector<float>>;
+
+  ClipAlpha() = default;
+  /// `first` is the alpha plane of the clip's first frame. `read_later` returns those of its middle
+  /// and last frames, and is called only if they matter.
+  ClipAlpha(Transparency transparency, const std::vector<float>& first,
+            const std::function<Planes()>& read_later);
+
+  bool is_ignored() const { return transparency_ == Transparency::ignore; }
+
+  /// Takes a frame with its stored colours and alpha, and makes it what the reader returns.
+  void apply(Frame& frame) const;
+
+  /// Returns the alpha plane that the reader gives an opaque frame. It is empty unless other frames
+  /// are known to keep theirs, since programs take a sequence's pixel format from its first image.
+  std::vector<float> of_opaque_frame(std::size_t pixels) const;
+
+ private:
+  Transparency transparency_ = Transparency::ignore;
+  bool in_all_frames_ = false;
+};
 
 }  // namespace oasis::media

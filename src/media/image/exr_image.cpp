@@ -23,8 +23,8 @@ ExrImages::ExrImages(const WriterOptions& options) {
   choice_.options = parse_encoder_options(options.encoder_options, *choice_.encoder);
 }
 
-void ExrImages::write(const std::filesystem::path& path, const Frame& frame,
-                      const ColorInfo& color) const {
+void ExrImages::write(const std::filesystem::path& path, const Frame& frame, const ColorInfo& color,
+                      Rational sample_aspect, const std::string& trailer) const {
   const FrameHandle image = new_picture(AV_PIX_FMT_GBRPF32LE, frame.width, frame.height);
   image->color_trc = AVCOL_TRC_LINEAR;
   constexpr int unstated = 2;
@@ -35,6 +35,7 @@ void ExrImages::write(const std::filesystem::path& path, const Frame& frame,
   encoder->height = frame.height;
   encoder->pix_fmt = AV_PIX_FMT_GBRPF32LE;
   encoder->time_base = {1, 25};
+  if (sample_aspect != Rational{1, 1}) encoder->sample_aspect_ratio = to_av(sample_aspect);
   set_encoder_options(*encoder, choice_);
   encoder->thread_count = 1;  // there is one image
   const PacketHandle packet = new_packet();
@@ -45,7 +46,7 @@ void ExrImages::write(const std::filesystem::path& path, const Frame& frame,
   std::string bytes(reinterpret_cast<const char*>(packet->data),
                     static_cast<std::size_t>(packet->size));
   sign_exr(bytes);
-  write_file(path, bytes);
+  write_file(path, bytes + trailer);
 }
 
 }  // namespace oasis::media

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 
 #include "media/encode/codec_choice.h"
 #include "oasis/media/frame.h"
@@ -17,7 +18,9 @@ class ExrImages {
   explicit ExrImages(const WriterOptions& options);
 
   /// Writes the file atomically. `color` describes the frame. Throws `Error` (`failed`).
-  void write(const std::filesystem::path& path, const Frame& frame, const ColorInfo& color) const;
+  /// `trailer` is appended to the file, where readers ignore it.
+  void write(const std::filesystem::path& path, const Frame& frame, const ColorInfo& color,
+             Rational sample_aspect, const std::string& trailer) const;
 
  private:
   CodecChoice choice_;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/short_list.h"
+#include "media/image/image_header.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
@@ -31,6 +32,19 @@ void apply_format_filter(const std::filesystem::path& folder, const std::string&
   info.bit_depth = format[1].matched ? 10 : 8;
 }
 
+/// Returns the alpha planes of the middle and last images, without those that are unreadable.
+ClipAlpha::Planes alpha_of_later_images(const std::vector<std::filesystem::path>& files) {
+  ClipAlpha::Planes planes;
+  for (const auto& file : {files[files.size() / 2], files.back()}) {
+    try {
+      planes.push_back(read_image(file).frame.alpha);
+    } catch (const Error&) {
+      continue;  // The reader reports the image when it gets there.
+    }
+  }
+  return planes;
+}
+
 }  // namespace
 
 ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
@@ -54,11 +68,14 @@ void ImageFolderReader::describe(const ReaderOptions& options) {
   info_.time_base = {options.folder_frame_rate.den, options.folder_frame_rate.num};
   info_.frame_count = static_cast<std::int64_t>(files_.size());
   info_.duration_seconds = static_cast<double>(files_.size()) / info_.frame_rate.value();
+  info_.sample_aspect = read_picture_header(files_.front()).upright_aspect();
   info_.has_alpha = first.has_alpha;
   info_.image_folder = true;
   info_.codec_name = "images";
   info_.pixel_format = first.bit_depth > 8 ? "rgb48" : "rgb24";
-  if (first.has_alpha) {
+  alpha_ = ClipAlpha(options.transparency, first.frame.alpha,
+                     [&] { return alpha_of_later_images(files_); });
+  if (first.has_alpha && options.transparency == Transparency::ignore) {
     warn(fmt::format("{} has transparency, which is dropped", folder_.string()));
   }
 }
@@ -89,6 +106,7 @@ bool ImageFolderReader::next(Frame& frame) {
                                 image.frame.width, image.frame.height, info_.width, info_.height));
       }
       frame = std::move(image.frame);
+      alpha_.apply(frame);
       frame.pts = static_cast<std::int64_t>(position_++);
       frame.duration = 1;
       return true;

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "media/image/alpha.h"
 #include "oasis/media/video_reader.h"
 
 namespace oasis::media {
@@ -24,6 +25,7 @@ class ImageFolderReader final : public VideoReader {
   std::vector<std::filesystem::path> files_;
   std::size_t position_ = 0;
   VideoInfo info_;
+  ClipAlpha alpha_;
 };
 
 }  // namespace oasis::media

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <limits>
+#include <numeric>
 #include <string_view>
 #include <utility>
 
@@ -33,6 +34,10 @@ int little(std::string_view bytes, std::size_t at, std::size_t count) {
   return static_cast<int>(stored_number(bytes, at, count, true));
 }
 
+void take_aspect(int x, int y, PictureHeader& header) {
+  if (x > 0 && y > 0) header.sample_aspect = {x / std::gcd(x, y), y / std::gcd(x, y)};
+}
+
 void take_exif(std::string data, PictureHeader& header) {
   if (data.starts_with(kExifMark)) data.erase(0, kExifMark.size());
   header.exif = std::move(data);
@@ -42,7 +47,6 @@ void take_exif(std::string data, PictureHeader& header) {
 
 // A JPEG file consists of segments with a marker, a length and data (ITU-T T.81, annex B).
 void read_jpeg(std::istream& file, PictureHeader& header) {
-  header.may_have_alpha = false;
   file.seekg(2);
   while (file && file.get() == 0xFF) {
     int mark = 0xFF;
@@ -65,6 +69,7 @@ void read_jpeg(std::istream& file, PictureHeader& header) {
       const int unit = big(data, 7, 1);  // 0 means that only the pixel aspect ratio is given
       const double factor = unit == 1 ? 1 : unit == 2 ? kCentimetresPerInch : 0;
       header.resolution = {factor * big(data, 8, 2), factor * big(data, 10, 2)};
+      if (unit == 0) take_aspect(big(data, 8, 2), big(data, 10, 2), header);
     } else if (data.starts_with(kExifMark) && !header.has_exif) {
       take_exif(data, header);
     }
@@ -82,15 +87,15 @@ void read_png(std::istream& file, PictureHeader& header) {
     const std::int64_t length = stored_number(start, 0, 4, false);
     const std::string type = start.substr(4);
     const bool wanted = type == "IHDR" || type == "eXIf" || type == "acTL" || type == "pHYs";
-    if (type == "tRNS") header.may_have_alpha = true;
     if (wanted && length < (1 << 24)) {
       const std::string data = take(file, static_cast<std::size_t>(length));
       if (type == "IHDR") header.width = big(data, 0, 4), header.height = big(data, 4, 4);
-      if (type == "IHDR") header.may_have_alpha = (big(data, 9, 1) & 4) != 0;  // the colour type
       if (type == "eXIf") take_exif(data, header);
       if (type == "acTL") header.animated = big(data, 0, 4) > 1;
       if (type == "pHYs" && big(data, 8, 1) == 1) {
         header.resolution = {big(data, 0, 4) / kInchesPerMetre, big(data, 4, 4) / kInchesPerMetre};
+      } else if (type == "pHYs") {
+        take_aspect(big(data, 0, 4), big(data, 4, 4), header);
       }
       pass_over(file, 4);
     } else {

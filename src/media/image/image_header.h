@@ -5,6 +5,7 @@
 
 #include "media/image/print_resolution.h"
 #include "media/orientation.h"
+#include "oasis/media/rational.h"
 
 namespace oasis::media {
 
@@ -12,14 +13,18 @@ namespace oasis::media {
 struct PictureHeader {
   int width = 0;  ///< before `orientation` is applied; 0 if unknown
   int height = 0;
-  Orientation orientation;     ///< the transform that makes the image upright
-  bool has_exif = false;       ///< camera metadata is present
-  std::string exif;            ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
-  bool animated = false;       ///< holds several images, as APNG, WebP and AVIF can
-  bool tiled = false;          ///< a tiled TIFF, which FFmpeg decodes incorrectly
-  bool may_have_alpha = true;  ///< false for JPEG, and for PNG without alpha or a tRNS chunk
+  Orientation orientation;  ///< the transform that makes the image upright
+  bool has_exif = false;    ///< camera metadata is present
+  std::string exif;         ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
+  bool animated = false;    ///< holds several images, as APNG, WebP and AVIF can
+  bool tiled = false;       ///< a tiled TIFF, which FFmpeg decodes incorrectly
   /// The print resolution before `orientation` is applied; read from JFIF, PNG, TIFF and BMP.
   PrintResolution resolution;
+  Rational sample_aspect{1, 1};  ///< before `orientation`; a JFIF or PNG density without a unit
+
+  Rational upright_aspect() const {
+    return orientation.transposed ? Rational{sample_aspect.den, sample_aspect.num} : sample_aspect;
+  }
 };
 
 /// Reads the header of a PNG, JPEG, WebP, TIFF, BMP, PNM, HEIC or AVIF file.

@@ -8,6 +8,7 @@
 
 #include "media/color/hdr_metadata.h"
 #include "media/color/icc_profile.h"
+#include "media/image/alpha.h"
 #include "media/image/photo_reader.h"
 #include "media/image/photo_writer.h"
 #include "media/image/image_bytes.h"
@@ -32,32 +33,8 @@ Image read_by_ffmpeg(const std::filesystem::path& path) {
   if (photo.damaged) {
     throw Error(ExitCode::unreadable_input, fmt::format("the image {} is damaged", path.string()));
   }
+  photo.picture.alpha.assign(photo.alpha.plane(0), photo.alpha.plane(1));
   return {std::move(photo.picture), photo.bit_depth, photo.gray, photo.alpha.width > 0};
-}
-
-/// Quantises a frame, and returns the function that compresses and writes it.
-std::function<void()> prepare_picture(const std::filesystem::path& path, const Frame& frame,
-                                      PhotoFormat format) {
-  format.width = frame.width;
-  format.height = frame.height;
-  cv::Mat planes[3], pixels;
-  for (int channel = 0; channel < 3; ++channel) {
-    planes[channel] =
-        cv::Mat(frame.height, frame.width, CV_32F, const_cast<float*>(frame.plane(channel)));
-  }
-  format.gray = is_gray_profile(format.icc);
-  if (format.gray) {
-    pixels = (planes[0] + planes[1] + planes[2]) / 3;
-  } else {
-    cv::merge(planes, 3, pixels);
-  }
-  const bool deep = format.bit_depth > 8;
-  pixels.convertTo(pixels, deep ? CV_16U : CV_8U, deep ? 65535 : 255);
-  return [path, format, pixels] {
-    const auto writer = PhotoWriter::create(path, format);
-    writer->write(pixels.data, pixels.rows);
-    writer->finish();
-  };
 }
 
 }  // namespace
@@ -81,29 +58,56 @@ Image read_image(const std::filesystem::path& path) {
   return image;
 }
 
+Frame read_on_black(const std::filesystem::path& path) {
+  Frame frame = read_image(path).frame;
+  ClipAlpha(Transparency::on_black, frame.alpha, [] { return ClipAlpha::Planes(); }).apply(frame);
+  return frame;
+}
+
 int jpeg_quality(int crf) { return crf < 0 ? 95 : 100 - crf; }
 
 void write_jpeg(const std::filesystem::path& path, const Frame& frame, int quality,
                 const std::string& icc) {
-  prepare_picture(path, frame, {.jpeg = true, .quality = quality, .icc = icc})();
+  prepare_image(path, frame, {.jpeg = true, .quality = quality, .icc = icc})();
 }
 
 void write_png(const std::filesystem::path& path, const Frame& frame, int bit_depth,
                const ColorInfo& color, const std::string& icc) {
-  prepare_png(path, frame, bit_depth, color, icc)();
+  prepare_image(path, frame, png_format(bit_depth, color, icc))();
 }
 
-std::function<void()> prepare_png(const std::filesystem::path& path, const Frame& frame,
-                                  int bit_depth, const ColorInfo& color, const std::string& icc) {
+PhotoFormat png_format(int bit_depth, const ColorInfo& color, const std::string& icc) {
   PhotoFormat format{.bit_depth = bit_depth > 8 ? 16 : 8,
                      .icc = icc,
                      .chunks = {png_signature()},
                      .all_filters = true};
   write_hdr_metadata(color, format.chunks);
-  return [path, write = prepare_picture(path, frame, format)] {
+  return format;
+}
+
+std::function<void()> prepare_image(const std::filesystem::path& path, const Frame& frame,
+                                    PhotoFormat format) {
+  format.width = frame.width;
+  format.height = frame.height;
+  format.gray = is_gray_profile(format.icc);
+  format.alpha = !format.jpeg && !frame.alpha.empty();
+  const auto view = [&](const float* plane) {
+    return cv::Mat(frame.height, frame.width, CV_32F, const_cast<float*>(plane));
+  };
+  std::vector<cv::Mat> planes{view(frame.plane(0)), view(frame.plane(1)), view(frame.plane(2))};
+  if (format.gray) planes = {cv::Mat((planes[0] + planes[1] + planes[2]) / 3)};
+  if (format.alpha) planes.push_back(view(frame.alpha.data()));
+  cv::Mat pixels;
+  cv::merge(planes, pixels);
+  const bool deep = format.bit_depth > 8;
+  pixels.convertTo(pixels, deep ? CV_16U : CV_8U, deep ? 65535 : 255);
+  return [path, format, pixels] {
     try {
-      write();
+      const auto writer = PhotoWriter::create(path, format);
+      writer->write(pixels.data, pixels.rows);
+      writer->finish();
     } catch (const Error&) {
+      if (format.jpeg) throw;
       throw Error(fmt::format("cannot write {}: no space, or the folder is missing or not writable",
                               path.string()));
     }

@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <fstream>
 #include <utility>
 
 #include "media/encode/spatial_metadata.h"
 #include "media/file_kind.h"
 #include "media/image/image_io.h"
+#include "media/image/result_image.h"
 #include "media/result_mark.h"
 #include "media/streams/stream_copier.h"
 #include "oasis/core/error.h"
@@ -22,6 +24,14 @@ std::size_t png_threads(int requested, std::int64_t image_bytes) {
   constexpr std::int64_t most_bytes = 1 << 30, most_images = 32;
   const std::int64_t fitting = most_bytes / std::max(image_bytes, most_bytes / most_images);
   return std::max<std::int64_t>(1, std::min<std::int64_t>(requested, fitting));
+}
+
+/// Whether the reader of a folder skips an image, because it is unreadable or has another size.
+bool is_skipped_image(const std::filesystem::path& path, const VideoInfo& input) try {
+  const Frame frame = read_image(path).frame;
+  return frame.width != input.width || frame.height != input.height;
+} catch (const Error&) {
+  return true;
 }
 
 }  // namespace
@@ -55,7 +65,9 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
       part_(path, options, single_ ? OutputKind::file : OutputKind::image_folder),
       bit_depth_(codec_ == "png16" || input.bit_depth > 8 || input.color.is_hdr() ? 16 : 8),
       color_(input.color),
+      sample_aspect_(input.sample_aspect),
       profiles_(options.source),
+      named_like_(options.named_like),
       crf_(options.crf),
       width_(width),
       height_(height),
@@ -78,12 +90,7 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
     throw Error(
         fmt::format("cannot create the folder {}: {}", part_.part().string(), error.message()));
   }
-  if (resumable) take_up_images(options.parts);
-  if (input.sample_aspect != Rational{1, 1}) {
-    warn(fmt::format(
-        "{}: the pixels are not square, which an image cannot record: --fit WxH makes them square",
-        path.string()));
-  }
+  if (resumable) take_up_images(options, input);
   if (exr_ && profiles_.changes_colors()) {
     warn(
         fmt::format("{}: the ICC profile of {} is dropped, so colours will differ; --codec png16 "
@@ -100,20 +107,31 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
   if (!losses.empty()) warn(fmt::format("{}: {}", path.string(), losses));
 }
 
-std::filesystem::path ImageWriter::image_path(int number) const {
-  return part_.part() / fmt::format("{:06d}.{}", number, exr_ ? "exr" : "png");
+std::filesystem::path ImageWriter::image_path(std::size_t index) const {
+  const std::string name = named_like_.empty() ? fmt::format("{:06d}", index + 1)
+                                               : named_like_.at(index).stem().string();
+  return part_.part() / (name + (exr_ ? ".exr" : ".png"));
 }
 
 /// Keeps the images up to the first that is missing or incomplete, and marks the folder of parts.
-void ImageWriter::take_up_images(const std::filesystem::path& parts) {
+void ImageWriter::take_up_images(const WriterOptions& options, const VideoInfo& input) {
+  const std::filesystem::path& parts = options.parts;
   std::error_code error;
   std::filesystem::create_directories(parts, error);
   const auto is_complete = [&](const std::filesystem::path& image) {
     return exr_ ? std::filesystem::exists(image, error) : is_complete_png(image);
   };
-  while (is_complete(image_path(kept_ + 1))) ++kept_;
-  for (int i = kept_ + 1; std::filesystem::remove(image_path(i), error); ++i) {
+  const bool named = !named_like_.empty();
+  const std::size_t end = named ? named_like_.size() : SIZE_MAX;
+  auto next = static_cast<std::size_t>(named && options.range ? options.range->begin : 0);
+  for (; next < end; ++next) {
+    if (is_complete(image_path(next))) {
+      ++kept_;
+    } else if (!named || !is_skipped_image(named_like_[next], input)) {
+      break;
+    }
   }
+  while (next < end && std::filesystem::remove(image_path(next), error)) ++next;
   count_ = kept_;
   if (!std::ofstream(parts / "images")) {
     throw Error(fmt::format("cannot write to the folder {}", parts.string()));
@@ -132,12 +150,18 @@ void ImageWriter::write(const Frame& frame) {
         fmt::format("{} is a single image, but the input has more frames; write to a folder",
                     part_.path().string()));
   }
-  if (exr_) return exr_->write(image_path(count_), frame, color_);
-  const std::string icc = profiles_.of_frame(frame.pts);
-  if (codec_ == "jpeg") return write_jpeg(part_.part(), frame, jpeg_quality(crf_), icc);
-  if (single_) return write_png(part_.part(), frame, bit_depth_, color_, icc);
-  pending_.push_back(std::async(std::launch::async,
-                                prepare_png(image_path(count_), frame, bit_depth_, color_, icc)));
+  const bool named = !named_like_.empty();
+  const auto index = static_cast<std::size_t>(named ? frame.pts : count_ - 1);
+  const std::filesystem::path path = single_ ? part_.part() : image_path(index);
+  const std::string tag = named ? name_tag(path) : "";
+  if (exr_) return exr_->write(path, frame, color_, sample_aspect_, tag);
+  PhotoFormat format = codec_ == "jpeg" ? PhotoFormat{.jpeg = true, .quality = jpeg_quality(crf_)}
+                                        : png_format(bit_depth_, color_);
+  format.icc = profiles_.of_frame(frame.pts);
+  format.sample_aspect = sample_aspect_;
+  if (named) format.chunks.emplace_back("tEXt", std::string("Comment") + '\0' + tag);
+  if (single_) return prepare_image(path, frame, format)();
+  pending_.push_back(std::async(std::launch::async, prepare_image(path, frame, format)));
   wait_for_images(threads_ - 1);
 }
 

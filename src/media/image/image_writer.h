@@ -4,6 +4,7 @@
 #include <future>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "media/image/exr_image.h"
 #include "media/image/source_profiles.h"
@@ -16,8 +17,8 @@ namespace oasis::media {
 /// `Error` (`usage`) for a codec or encoder options that do not fit.
 std::string image_codec(const std::filesystem::path& path, const WriterOptions& options);
 
-/// Writes frames as `000001.png`, `000002.png`, ... into a folder (`.exr` with that codec), or a
-/// single one as one file, PNG or JPEG.
+/// Writes frames as `000001.png`, `000002.png`, ... or under `WriterOptions::named_like` into a
+/// folder (`.exr` with that codec), or a single one as one file, PNG or JPEG.
 class ImageWriter final : public VideoWriter {
  public:
   ImageWriter(const std::filesystem::path& path, const WriterOptions& options,
@@ -30,8 +31,9 @@ class ImageWriter final : public VideoWriter {
   const std::string& codec() const override { return codec_; }
 
  private:
-  void take_up_images(const std::filesystem::path& parts);
-  std::filesystem::path image_path(int number) const;
+  void take_up_images(const WriterOptions& options, const VideoInfo& input);
+  /// `index` counts the frames from 0, or the files of `named_like_` if there are any.
+  std::filesystem::path image_path(std::size_t index) const;
   /// Waits until at most `pending` images are unfinished, and rethrows their errors.
   void wait_for_images(std::size_t pending);
 
@@ -41,7 +43,9 @@ class ImageWriter final : public VideoWriter {
   PartPath part_;
   int bit_depth_;
   ColorInfo color_;
+  Rational sample_aspect_;
   SourceProfiles profiles_;
+  std::vector<std::filesystem::path> named_like_;
   int crf_;
   int width_, height_;
   int count_ = 0;

@@ -82,4 +82,16 @@ bool are_photos(const std::vector<std::filesystem::path>& images) {
   return first.width == 0;
 }
 
+bool are_numbered_with_gaps(const std::vector<std::filesystem::path>& images) {
+  if (!are_numbered(images)) return false;
+  std::vector<std::set<long double>> values(split_name(images.front()).numbers.size());
+  for (const auto& image : images) {
+    const NumberedName name = split_name(image);
+    for (std::size_t i = 0; i < values.size(); ++i) values[i].insert(std::stold(name.numbers[i]));
+  }
+  return std::ranges::any_of(values, [](const auto& numbers) {
+    return *numbers.rbegin() - *numbers.begin() >= static_cast<long double>(numbers.size());
+  });
+}
+
 }  // namespace oasis::media

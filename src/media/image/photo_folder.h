@@ -25,4 +25,7 @@ std::vector<std::filesystem::path> pictures_in(const std::filesystem::path& fold
 /// size, names that differ in one number only, and no camera metadata.
 bool are_photos(const std::vector<std::filesystem::path>& images);
 
+/// Whether the names of the images differ in one number only, and some of its values are missing.
+bool are_numbered_with_gaps(const std::vector<std::filesystem::path>& images);
+
 }  // namespace oasis::media

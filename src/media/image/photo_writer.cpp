@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
 #include <cerrno>
 #include <cmath>
 #include <csetjmp>
+#include <cstdint>
 #include <cstdio>  // before jpeglib.h, which needs it
 #include <cstring>
 #include <new>
@@ -136,6 +138,10 @@ class PngPhoto final : public PhotoWriter {
       };
       png_set_pHYs(png_, info_, per_metre(format.resolution.x), per_metre(format.resolution.y),
                    PNG_RESOLUTION_METER);
+    } else if (const Rational aspect = format.sample_aspect; aspect.num != aspect.den) {
+      // The terms are in the order in which FFmpeg reads and writes them.
+      png_set_pHYs(png_, info_, static_cast<png_uint_32>(aspect.num),
+                   static_cast<png_uint_32>(aspect.den), PNG_RESOLUTION_UNKNOWN);
     }
     png_write_info_before_PLTE(png_, info_);
     for (const auto& [type, contents] : chunks) {
@@ -201,6 +207,9 @@ class JpegPhoto final : public PhotoWriter {
       jpeg_.density_unit = 1;  // per inch
       jpeg_.X_density = static_cast<UINT16>(std::lround(format.resolution.x));
       jpeg_.Y_density = static_cast<UINT16>(std::lround(format.resolution.y));
+    } else if (std::max(format.sample_aspect.num, format.sample_aspect.den) <= UINT16_MAX) {
+      jpeg_.X_density = static_cast<UINT16>(format.sample_aspect.num);
+      jpeg_.Y_density = static_cast<UINT16>(format.sample_aspect.den);
     }
     jpeg_start_compress(&jpeg_, TRUE);
     const std::size_t exif = 6 + format.exif.size();

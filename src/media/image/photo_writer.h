@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "media/image/print_resolution.h"
+#include "oasis/media/rational.h"
 
 namespace oasis::media {
 
@@ -32,6 +33,7 @@ struct PhotoFormat {
   PngChunks chunks = {};     ///< PNG only: extra chunks to write after the header
   bool all_filters = false;  ///< PNG only: picks the best filter for each row, which is slower
   PrintResolution resolution = {};
+  Rational sample_aspect = {1, 1};  ///< written only if no `resolution` is stated
 
   int channels() const { return (gray ? 1 : 3) + (alpha ? 1 : 0); }
 };

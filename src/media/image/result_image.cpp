@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/files/input_identity.h"
 #include "media/stored_bytes.h"
 
 namespace oasis::media {
@@ -41,6 +42,10 @@ void sign_exr(std::string& exr) {
   if (at != std::string::npos) exr.replace(at + kWriter.size(), kExrSoftware.size(), kExrSoftware);
 }
 
+std::string name_tag(const std::filesystem::path& path) {
+  return "OASIS frame " + short_hash(path.stem().string());
+}
+
 bool is_result_image(const std::filesystem::path& path) {
   const std::string number = path.stem().string();
   const bool numbered = number.size() >= 6 && std::all_of(number.begin(), number.end(), [](char c) {
@@ -48,9 +53,14 @@ bool is_result_image(const std::filesystem::path& path) {
                         });
   std::error_code error;
   const bool exr = path.extension() == ".exr";
-  if (!numbered || (!exr && path.extension() != ".png") ||
+  if ((!exr && path.extension() != ".png") ||
       !std::filesystem::is_regular_file(std::filesystem::symlink_status(path, error))) {
     return false;
+  }
+  if (!numbered) {
+    constexpr std::size_t searched = 512;  // A batch's mark may follow the tag.
+    const std::string bytes = exr ? last_bytes(path, searched) : first_bytes(path, searched);
+    return bytes.find(name_tag(path)) != std::string::npos;
   }
   if (exr) {
     const std::string writer = std::string(kWriter).append(kExrSoftware);

@@ -21,7 +21,7 @@ constexpr double kMatchingCorrelation = 0.75;
 /// Reads an image's green channel and band-pass filters it. This removes fine noise, and the coarse
 /// layout that all pages of a book share.
 cv::Mat read_detail(const std::filesystem::path& path) {
-  Frame frame = read_image(path).frame;
+  Frame frame = read_on_black(path);
   const double scale = std::min(1.0, 1.0 * kComparedSide / std::max(frame.width, frame.height));
   const cv::Size size(std::max(1, cvRound(scale * frame.width)),
                       std::max(1, cvRound(scale * frame.height)));

@@ -1,10 +1,12 @@
 // The parts of `StreamReader` that fill in its `VideoInfo` and set up deinterlacing and filters.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdio>
 #include <memory>
 #include <new>
+#include <regex>
 #include <utility>
 
 #include "media/av_versions.h"
@@ -89,6 +91,11 @@ void StreamReader::describe_pictures(const AVFrame& frame, const PictureKind& ki
   info_.pixel_format = format != nullptr ? format : "unknown";
 }
 
+bool StreamReader::has_webm_alpha() const {
+  const AVDictionaryEntry* mode = av_dict_get(stream_->metadata, "alpha_mode", nullptr, 0);
+  return mode != nullptr && std::string(mode->value) == "1";
+}
+
 AVRational StreamReader::stored_aspect() {
   if (options_.display_aspect.num > 0) return picture_->sample_aspect_ratio;
   return av_guess_sample_aspect_ratio(&source_.file(), stream_, picture_.get());
@@ -127,8 +134,7 @@ void StreamReader::describe(const AVFrame& first) {
                           ? stream_->nb_frames
                           : std::llround(info_.duration_seconds * info_.frame_rate.value());
   info_.start_pts = first.best_effort_timestamp == AV_NOPTS_VALUE ? 0 : first.best_effort_timestamp;
-  const AVDictionaryEntry* alpha = av_dict_get(stream_->metadata, "alpha_mode", nullptr, 0);
-  if (alpha != nullptr && std::string(alpha->value) == "1") info_.has_alpha = true;
+  info_.has_alpha |= has_webm_alpha();
   const AVFieldOrder order = stream_->codecpar->field_order;
   info_.interlaced |= order != AV_FIELD_UNKNOWN && order != AV_FIELD_PROGRESSIVE;
   info_.stream_index = stream_->index;
@@ -218,20 +224,35 @@ std::string StreamReader::preparing_filters() {
   return chain.empty() ? chain : chain.substr(1);
 }
 
+bool StreamReader::would_reveal_hidden_colors(const std::string& filters,
+                                              const FrameFilter::Source& source) {
+  if (alpha_.is_ignored() || !picture_kind(*picture_, *stream_->codecpar).has_alpha) return false;
+  if (std::regex_search(filters, std::regex("overlay|premultiply|alphaextract|extractplanes"))) {
+    return false;
+  }
+  const FrameHandle copy(av_frame_clone(picture_.get()));
+  if (!copy) throw std::bad_alloc();
+  FrameFilter trial(filters, source);
+  trial.push(copy.get());
+  if ((av_pix_fmt_desc_get(trial.format())->flags & AV_PIX_FMT_FLAG_ALPHA) != 0) return false;
+  return !is_opaque(read_alpha(*picture_)) || !std::ranges::all_of(later_alpha(), is_opaque);
+}
+
 void StreamReader::set_up_filters() {
   const AVRational aspect = stored_aspect();
   info_.filters = set_up_deinterlacer();
   if (options_.filter.empty()) return;
   const VideoInfo decoded = info_;
   const auto [stored, upright] = filter_parts(options_.filter);
-  const std::string preparing =
-      upright.empty() ? stored : prepend_filters(stored, preparing_filters());
-  info_.filters = prepend_filters(prepend_filters(info_.filters, preparing), upright);
-  filter_ = std::make_unique<FrameFilter>(
-      prepend_filters(preparing, upright),
-      FrameFilter::Source{to_av(decoded.time_base), to_av(decoded.frame_rate), aspect,
-                          decoder_->thread_count});
+  std::string preparing = upright.empty() ? stored : prepend_filters(stored, preparing_filters());
+  const FrameFilter::Source source{to_av(decoded.time_base), to_av(decoded.frame_rate), aspect,
+                                   decoder_->thread_count};
   complete_tags(decoded_color_);
+  if (would_reveal_hidden_colors(prepend_filters(preparing, upright), source)) {
+    preparing = prepend_filters("premultiply=inplace=1", preparing);  // composites on black
+  }
+  info_.filters = prepend_filters(prepend_filters(info_.filters, preparing), upright);
+  filter_ = std::make_unique<FrameFilter>(prepend_filters(preparing, upright), source);
   filter_->push(picture_.get());
   has_picture_ = filter();
   if (!has_picture_) {
@@ -285,7 +306,9 @@ void StreamReader::tell_of_pictures() {
   if (is_spatial && is_pipe(path_)) {
     warn("360-degree and stereo 3D metadata are not read from a pipe; pass a file to keep them");
   }
-  if (info_.has_alpha) warn(fmt::format("{} has transparency, which is dropped", path_));
+  if (info_.has_alpha && options_.transparency == Transparency::ignore) {
+    warn(fmt::format("{} has transparency, which is dropped", path_));
+  }
 }
 
 }  // namespace oasis::media

@@ -37,6 +37,7 @@ RouteVideo route_video(const data::FoundClip& clip) {
 media::ReaderOptions route_reading(const ClipSettings& settings) {
   media::ReaderOptions options;
   options.allow_hdr = settings.allow_hdr;
+  options.transparency = media::Transparency::on_black;
   if (settings.deinterlace) options.deinterlace = media::Deinterlace::automatic;
   return options;
 }

@@ -63,7 +63,7 @@ class SignatureFrames {
     try {
       if (!room_) room_.emplace(images_.empty() ? clip_.path : images_.front());
       if (clip_.kind == FoundClip::Kind::video) return read_from_video(place);
-      return make_thumbnail(media::read_image(images_[static_cast<std::size_t>(place)]).frame);
+      return make_thumbnail(media::read_on_black(images_[static_cast<std::size_t>(place)]));
     } catch (const Error& error) {
       if (error.code() != ExitCode::unreadable_input) throw;
       return std::nullopt;  // indexing reports the error
