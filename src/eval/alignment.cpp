@@ -26,16 +26,21 @@ constexpr std::int64_t kMaxOffset = 64, kComparedFrames = 49;
 constexpr double kClearlyBetter = 1.26;  ///< a ratio of squared errors, 1 dB
 
 /// Returns the grey frames at `indices`, as far as the clip has them, each passed through `reduce`.
+/// They are first resized to `size`, unless it is empty.
 std::vector<cv::Mat> probe_frames(
-    const std::filesystem::path& clip, const FrameIndices& indices = kProbes,
+    const std::filesystem::path& clip, const FrameIndices& indices = kProbes, cv::Size size = {},
     const std::function<cv::Mat(const cv::Mat&)>& reduce = &cv::Mat::clone) {
   std::vector<cv::Mat> frames;
   try {
     FrameStream stream(clip, {.frames = {}, .places = indices});
     while (const auto frame = stream.next()) {
       const at::Tensor grey = to_unit_range(*frame).mean(0).contiguous();
-      const cv::Size size(static_cast<int>(grey.size(1)), static_cast<int>(grey.size(0)));
-      frames.push_back(reduce(cv::Mat(size, CV_32F, grey.data_ptr())));
+      cv::Mat image(static_cast<int>(grey.size(0)), static_cast<int>(grey.size(1)), CV_32F,
+                    grey.data_ptr());
+      if (!size.empty() && size != image.size()) {
+        cv::resize(image.clone(), image, size, 0, 0, cv::INTER_CUBIC);
+      }
+      frames.push_back(reduce(image));
     }
   } catch (const Error& error) {
     if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
@@ -120,9 +125,11 @@ bool other_crop_fits_better(const std::vector<cv::Mat>& outputs,
   for (std::size_t i = 0; i < std::min(outputs.size(), references.size()); ++i) {
     const cv::Mat &a = outputs[i], &b = references[i];
     const cv::Rect corner = cv::Rect({}, a.size()) & cv::Rect({}, b.size());
-    at_corner += cv::norm(a(corner), b(corner), cv::NORM_L2SQR);
-    at_centre += cv::norm(a(centre_of(a.size(), corner.size())),
-                          b(centre_of(b.size(), corner.size())), cv::NORM_L2SQR);
+    // Flat frames differ by less than one code value, which says nothing about their position.
+    const double rounding = corner.area() / (255.0 * 255.0);
+    at_corner += rounding + cv::norm(a(corner), b(corner), cv::NORM_L2SQR);
+    at_centre += rounding + cv::norm(a(centre_of(a.size(), corner.size())),
+                                     b(centre_of(b.size(), corner.size())), cv::NORM_L2SQR);
   }
   return centred ? kClearlyBetter * at_corner < at_centre : kClearlyBetter * at_centre < at_corner;
 }
@@ -180,8 +187,9 @@ std::string crop_advice(const FitErrors& errors) {
 }  // namespace
 
 BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options,
-                          const ClipResult& scored) try {
+                          const ClipResult& scored, model::Size output_size) try {
   const auto a = FrameStream(pair.output, {}).info(), b = FrameStream(pair.reference, {}).info();
+  const cv::Size size(static_cast<int>(output_size.width), static_cast<int>(output_size.height));
   const bool crops = options.protocol.align != Align::resize;
   FrameMatch match;
   if (may_pair_by_number(pair)) match = match_frames(pair, stream_options(options));
@@ -200,22 +208,23 @@ BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options
       const cv::Rect whole({}, frame.size()), crop(0, 0, scored.width, scored.height);
       return crop_thumbnails(frame, (crops ? crop & whole : whole).size());
     };
-    fit.offset = best_offset(probe_frames(pair.output, match.output, reduce),
-                             probe_frames(pair.reference, match.reference, reduce));
+    fit.offset = best_offset(probe_frames(pair.output, match.output, size, reduce),
+                             probe_frames(pair.reference, match.reference, {}, reduce));
   }
-  const auto probe = [](const auto& clip, const FrameIndices& indices, std::int64_t offset) {
+  const auto probe = [](const auto& clip, const FrameIndices& indices, std::int64_t offset,
+                        cv::Size resized = {}) {
     FrameIndices chosen = kProbes;
     for (std::int64_t& index : chosen) index = indices[index + offset];
-    return probe_frames(clip, chosen);
+    return probe_frames(clip, chosen, resized);
   };
-  if (a.width == b.width && a.height == b.height) return fit;
-  auto outputs = probe(pair.output, match.output, 0);
+  if (size == cv::Size(b.width, b.height)) return fit;
+  auto outputs = probe(pair.output, match.output, 0, size);
   auto references = probe(pair.reference, match.reference, 0);
   const FitErrors errors = fit_errors(outputs, references);
   if (crops && is_much_less(errors.resized, std::min(errors.at_corner, errors.at_centre))) {
-    return {.scale = std::sqrt(1.0 * a.width * a.height / b.width / b.height)};
+    return {.scale = std::sqrt(1.0 * size.width * size.height / b.width / b.height)};
   }
-  if (fit.offset > 0) outputs = probe(pair.output, match.output, fit.offset);
+  if (fit.offset > 0) outputs = probe(pair.output, match.output, fit.offset, size);
   if (fit.offset < 0) references = probe(pair.reference, match.reference, -fit.offset);
   if (crops) {
     fit.other_crop = other_crop_fits_better(outputs, references, options.protocol.centred);

@@ -4,9 +4,10 @@
 #include <vector>
 
 #include "oasis/eval/evaluator.h"
+#include "oasis/model/tile_plan.h"
 
-// Heuristics that notice misaligned clips from a few frames. They only warn, and ignore clips that
-// cannot be read, which scoring reports.
+// Heuristics that notice misaligned clips from a few frames. They ignore clips that cannot be
+// read, which scoring reports.
 namespace oasis::eval {
 
 /// An output this many times as large as its reference has probably been upscaled from it.
@@ -24,9 +25,11 @@ struct BetterFit {
   std::string crop_advice = {};  ///< what to do if the output was resized, but a crop fits
 };
 
-/// `scored` is the result of `pair` under `options`. Offsets of up to 64 frames are tried.
+/// `scored` has the size and length at which `pair` is scored. The output's frames are first
+/// resized to `output_size`, so an LQ clip can take its place. Offsets of up to 64 frames are
+/// tried.
 BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options,
-                          const ClipResult& scored);
+                          const ClipResult& scored, model::Size output_size);
 
 /// Returns a warning if the inputs of `clips` are all shifted alike against their references, by
 /// about one reference pixel or more. Otherwise returns an empty string.

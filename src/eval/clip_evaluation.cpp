@@ -18,6 +18,7 @@
 #include "eval/frame_match.h"
 #include "eval/frame_stream.h"
 #include "eval/interlaced_reference.h"
+#include "eval/pair_check.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -57,21 +58,25 @@ void settle_size(const ClipPair& pair, const media::VideoInfo& reference, const 
 }
 
 // How many frames of a clip lie in the range if its headers are right; 0 if they do not say.
-std::int64_t stated_frames(const FrameStream& clip, const media::FrameRange& range) {
-  return std::max<std::int64_t>(
-      0, std::min(clip.info().frame_count, range.end_frame) - range.first_frame);
+std::int64_t stated_frames(const media::VideoInfo& clip, const media::FrameRange& range) {
+  return std::max<std::int64_t>(0, std::min(clip.frame_count, range.end_frame) - range.first_frame);
 }
 
-FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading, Align align,
-                         std::int64_t stated, ClipResult& result) {
+FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading,
+                         const Protocol& protocol, std::int64_t stated, ClipResult& result) {
   FrameMatch match = stated > 0 ? FrameMatch{stated, {}, {}, ""} : match_frames(pair, reading);
   if (match.frames == 0) refuse(fmt::format("{} has no frames in the requested range", pair.name));
   result.frames = match.frames;
   if (match.difference.empty()) return match;
-  if (align == Align::refuse) {
+  const bool too_many = protocol.limited_crop && match.unpaired > kMaxProtocolCut;
+  if (protocol.align == Align::refuse || too_many) {
     const std::string cause = describe_interlaced_reference(pair);
     if (!cause.empty()) refuse(fmt::format("{}: {}", match.difference, cause));
-    refuse(fmt::format("{}: pass --align crop to compare the {}{}", match.difference,
+    const std::string limit = fmt::format(
+        "the protocol {} leaves out at most {} frames. Choose a shorter range with --frames, or ",
+        protocol.name, kMaxProtocolCut);
+    refuse(fmt::format("{}: {}pass --align {} to compare the {}{}", match.difference,
+                       too_many ? limit : "", protocol.align == Align::resize ? "resize" : "crop",
                        match.output.empty() ? "first " : "", match.frames));
   }
   result.notes.push_back(fmt::format("{}: only {} are scored", match.difference, match.frames));
@@ -87,13 +92,12 @@ at::Tensor next_frame(FrameStream& stream, const Protocol& protocol, const ClipR
 
 /// One pass over the paired frames of an output and its reference.
 struct PairStreams {
-  PairStreams(const ClipPair& pair, const StreamOptions& reading) : output(pair.output, reading) {
-    if (!pair.reference.empty()) reference.emplace(pair.reference, reading);
-  }
-
-  void start(const FrameMatch& match) {
+  PairStreams(const ClipPair& pair, const FrameMatch& match, const StreamOptions& of_output,
+              const StreamOptions& of_reference)
+      : output(pair.output, of_output) {
     output.choose(match.output);
-    if (reference) reference->choose(match.reference);
+    if (pair.reference.empty()) return;
+    reference.emplace(pair.reference, of_reference).choose(match.reference);
   }
 
   FramePair next(std::int64_t index, const Protocol& protocol, const ClipResult& result) {
@@ -115,31 +119,51 @@ double last_psnr(const ClipResult& result) {
   return std::numeric_limits<double>::infinity();
 }
 
+/// How a pair is scored, before its first frame is read.
+struct SettledPair {
+  ClipResult result;  ///< has the size, the length, and the notes on both
+  FrameMatch match;
+  bool trusts_headers = false;  ///< The frames were not counted.
+};
+
 // `count`: count the frames of both clips first, which decodes them once more. Without it headers
-// are believed, and an error says where they were wrong.
+// are believed.
+SettledPair settle_pair(const ClipPair& pair, const EvaluationOptions& options,
+                        const media::VideoInfo& output, bool count) {
+  const StreamOptions reading = stream_options(options);
+  const media::VideoInfo reference =
+      pair.reference.empty() ? output : FrameStream(pair.reference, reading).info();
+  ClipResult result;
+  result.name = pair.name;
+  result.output = pair.output;
+  result.reference = pair.reference;
+  result.fps = output.frame_rate.value();
+  result.width = output.width;
+  result.height = output.height;
+  if (reference.width != result.width || reference.height != result.height) {
+    settle_size(pair, reference, options.protocol, result);
+  }
+  std::int64_t stated = count ? 0 : stated_frames(output, options.frames);
+  if (stated != stated_frames(reference, options.frames)) stated = 0;
+  FrameMatch match = settle_frames(pair, reading, options.protocol, stated, result);
+  return {std::move(result), std::move(match), stated > 0};
+}
+
+// Without `count`, an error says where the headers were wrong.
 ScoredClip score_clip(const ClipPair& pair, const EvaluationOptions& options,
                       const std::vector<Metric>& metrics, bool count) {
   const Protocol& protocol = options.protocol;
   StreamOptions reading = stream_options(options);
   reading.pair_matrix = shared_matrix(pair, reading);
-  PairStreams streams(pair, reading);
-  auto& [output, reference] = streams;
-
-  ClipResult result;
-  result.name = pair.name;
-  result.output = pair.output;
-  result.reference = pair.reference;
-  result.fps = output.info().frame_rate.value();
-  result.width = output.info().width;
-  result.height = output.info().height;
-  if (reference &&
-      (reference->info().width != result.width || reference->info().height != result.height)) {
-    settle_size(pair, reference->info(), protocol, result);
+  auto [result, match, trusts_headers] =
+      settle_pair(pair, options, FrameStream(pair.output, reading).info(), count);
+  PairCheck check = check_pair(pair, options, result);
+  StreamOptions of_output = reading;
+  if (check.output_matrix != 0) {
+    of_output.pair_matrix = check.output_matrix;
+    result.notes.push_back(check.note);
   }
-  std::int64_t stated = count ? 0 : stated_frames(output, options.frames);
-  if (reference && stated != stated_frames(*reference, options.frames)) stated = 0;
-  const FrameMatch match = settle_frames(pair, reading, protocol.align, stated, result);
-  streams.start(match);
+  PairStreams streams(pair, match, of_output, reading);
   reading.places = match.output;  // of the low-quality clip, for the pictures
 
   ClipMeters meters(metrics, result);
@@ -151,15 +175,15 @@ ScoredClip score_clip(const ClipPair& pair, const EvaluationOptions& options,
     progress.update(index + 1 - meters.backlog());
     if (options.pictures) pictures.add(frames, last_psnr(result));
   }
-  if (stated > 0 && (output.next() || (reference && reference->next()))) {
+  if (trusts_headers &&
+      (streams.output.next() || (streams.reference && streams.reference->next()))) {
     refuse(fmt::format("{} has more frames than its header states", pair.name));
   }
   const bool reads_again = meters.end_first_pass();
   progress.update(result.frames);
   progress.finish();
   if (reads_again) {
-    PairStreams again(pair, reading);
-    again.start(match);
+    PairStreams again(pair, match, of_output, reading);
     Progress second_pass("scoring, second pass", "frames", result.frames);
     for (std::int64_t index = 0; index < result.frames; ++index) {
       meters.add_again(again.next(index, protocol, result));
@@ -173,7 +197,7 @@ ScoredClip score_clip(const ClipPair& pair, const EvaluationOptions& options,
     if (!key.ends_with("_e")) score = round_score(score, protocol.decimals);
   }
   if (options.pictures) pictures.finish(result, pair.input, reading);
-  return {std::move(result), meters.outcome()};
+  return {std::move(result), meters.outcome(), std::move(check.warnings)};
 }
 
 }  // namespace
@@ -204,6 +228,16 @@ at::Tensor fit_frame(const at::Tensor& frame, const Protocol& protocol, const Cl
   return frame.narrow(1, protocol.centred ? below / 2 : 0, result.height)
       .narrow(2, protocol.centred ? beside / 2 : 0, result.width)
       .contiguous();
+}
+
+void check_input(ClipPair pair, const EvaluationOptions& options, model::Size size) {
+  if (pair.reference.empty()) return;
+  pair.output = pair.input;
+  media::VideoInfo output = FrameStream(pair.input, {}).info();
+  output.width = static_cast<int>(size.width);
+  output.height = static_cast<int>(size.height);
+  const ClipResult result = settle_pair(pair, options, output, may_pair_by_number(pair)).result;
+  for (const auto& warning : check_alignment(pair, options, result, size)) log::warn("{}", warning);
 }
 
 ScoredClip evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,

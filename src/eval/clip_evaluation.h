@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "eval/frame_stream.h"
@@ -8,6 +9,7 @@
 #include "eval/metric_failure.h"
 #include "oasis/eval/clip_pairs.h"
 #include "oasis/eval/evaluator.h"
+#include "oasis/model/tile_plan.h"
 
 namespace oasis::eval {
 
@@ -24,9 +26,14 @@ bool can_align(const Protocol& protocol, std::int64_t pixels);
 /// Crops or resizes a frame to the size at which its clip is scored.
 at::Tensor fit_frame(const at::Tensor& frame, const Protocol& protocol, const ClipResult& result);
 
+/// Throws the `oasis::Error` that `evaluate_clip` would throw for the size, length or alignment of
+/// an output of `size` that is upscaled from `pair.input`. Logs the warnings about its alignment.
+void check_input(ClipPair pair, const EvaluationOptions& options, model::Size size);
+
 struct ScoredClip {
   ClipResult result;
-  MetricOutcome outcome;  ///< the worst of its metrics
+  MetricOutcome outcome;              ///< the worst of its metrics
+  std::vector<std::string> warnings;  ///< see `check_pair`
 };
 
 /// Passes the frames of a pair through all metrics, which are loaded. Throws `oasis::Error` if the

@@ -33,7 +33,10 @@ std::optional<ClipResult> ClipStore::find(const std::string& name, const std::st
     const bool outdated = std::ranges::any_of(stored.clips.at(0).scores, [](const auto& score) {
       return score.first.starts_with(kIqaPrefix) && std::isnan(score.second);
     });
-    if (!outdated) return std::move(stored.clips.at(0));
+    // Releases up to 0.14.0 left out any number of frames, and only wrote a note.
+    const bool unlimited =
+        !stored.versions.contains("max_cut") && !stored.clips.at(0).notes.empty();
+    if (!outdated && !unlimited) return std::move(stored.clips.at(0));
   } catch (const Error&) {
     // Not there, or written by another version: the clip is scored again.
   }
@@ -47,6 +50,7 @@ void ClipStore::save(const ClipResult& result, const std::string& key) {
     fs::create_directories(folder_, error);
     EvaluationResult stored;
     stored.versions["key"] = utf8_name(key);
+    stored.versions["max_cut"] = std::to_string(kMaxProtocolCut);
     stored.clips = {result};
     write_file(file_of(result.name, key), to_json(stored, /*with_pictures=*/true));
   } catch (const Error& error) {

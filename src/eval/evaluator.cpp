@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <opencv2/core/version.hpp>
 #include <utility>
 
@@ -23,7 +24,7 @@
 #include "eval/means.h"
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
-#include "eval/pair_warnings.h"
+#include "eval/pair_check.h"
 #include "eval/weights.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -91,6 +92,16 @@ std::string cache_key(const ClipPair& pair, const EvaluationOptions& options,
          (matrix == 0 ? "" : fmt::format("matrix {}\n", matrix));
 }
 
+/// Keeps the first few warnings about clips, and logs them.
+void report_warnings(std::vector<std::string>& warnings) {
+  constexpr std::size_t max_shown = 10;
+  if (warnings.size() > max_shown + 1) {
+    warnings[max_shown] = fmt::format("{} more warnings about clips", warnings.size() - max_shown);
+    warnings.resize(max_shown + 1);
+  }
+  for (const std::string& warning : warnings) log::warn("{}", warning);
+}
+
 // Scored anew or taken from an earlier run; what goes wrong is in its `error`.
 ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
                        const std::vector<Metric>& metrics, const std::string& weights,
@@ -106,15 +117,20 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
         kept = store.find(pair.name, cache_key(pair, with_pictures, weights));
         if (kept) kept->pictures = {};
       }
-      if (kept) {
+      // Earlier releases cached scores that this check refuses, or whose matrix it corrects.
+      const PairCheck check = kept ? check_pair(pair, options, *kept) : PairCheck();
+      const auto warn_later = std::back_inserter(evaluation.result.warnings);
+      if (kept && (check.note.empty() || std::ranges::count(kept->notes, check.note) > 0)) {
         log::info("{}: already done", pair.name);
+        std::ranges::copy(check.warnings, warn_later);
         ++evaluation.reused;
         note_infinite_psnr(metrics, *kept);
         return *kept;
       }
       log::info("{}: {} against {}", pair.name, pair.output.string(),
                 pair.reference.empty() ? "no reference" : pair.reference.string());
-      auto [result, outcome] = evaluate_clip(pair, options, metrics);
+      auto [result, outcome, warnings] = evaluate_clip(pair, options, metrics);
+      std::ranges::copy(warnings, warn_later);
       if (!outcome.is_failure()) store.save(result, key);
       record_outcome(outcome, evaluation);
       note_infinite_psnr(metrics, result);
@@ -195,6 +211,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   used.metrics.clear();
   used.pictures = options.pictures && pairs.size() <= options.max_clips_with_pictures;
   std::vector<std::string> without_weights;
+  bool lacks_weights = false;
   const bool dis_replaces_raft = std::ranges::count(options.metrics, kEwarpByDis) > 0;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
@@ -204,6 +221,8 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
       const std::string& problem = outcome.reason;
       result.missing.push_back({name, problem});
       if (name == "ewarp" && dis_replaces_raft) continue;
+      const bool applies = references || !metric.needs_reference;
+      lacks_weights = lacks_weights || (applies && outcome.kind == MetricOutcome::Kind::refused);
       if (problem.starts_with(kRunOasisModels)) {
         without_weights.push_back(name);
       } else {
@@ -211,9 +230,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
       }
       if (name.starts_with("ewarp") && options.warn_of_missing_weights) {
         log::info("{}: {}", name,
-                  metric.needs_reference && !references
-                      ? "--metrics ewarp_evalcrafter, the paper's mode, needs no reference"
-                      : "--flow dis needs no weights, but is not comparable with published values");
+                  applies
+                      ? "--flow dis needs no weights, but is not comparable with published values"
+                      : "--metrics ewarp_evalcrafter, the paper's mode, needs no reference");
       }
       continue;
     }
@@ -231,6 +250,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     }
     throw Error(ExitCode::unreadable_input,
                 "none of the metrics can be computed: see oasis-eval --weights-help");
+  }
+  if (lacks_weights && options.requires_weights) {
+    evaluation.failure = more_severe(evaluation.failure, ExitCode::failed);
   }
   // Columns keep the positions that they have in the CSV files of earlier releases.
   std::ranges::stable_partition(result.metrics,
@@ -256,7 +278,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     clip_done();
   }
   if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
-  warn_of_unfair_pairs(pairs, options, result);
+  report_warnings(result.warnings);
   for (const auto& [key, scores] : scores_by_metric(result)) {
     result.means[key] = mean_score(scores, options.protocol.decimals);
     result.mean_clips[key] = std::ssize(scores);

@@ -125,6 +125,7 @@ FrameMatch match_in_order(const ClipPair& pair, const StreamOptions& reading) {
       pair.reference.empty() ? output : count_frames(pair.reference, reading);
   FrameMatch match;
   match.frames = std::min(output, reference);
+  match.unpaired = std::max(output, reference) - match.frames;
   if (output != reference) {
     match.difference =
         lengths(pair, static_cast<std::size_t>(output), static_cast<std::size_t>(reference));
@@ -158,6 +159,7 @@ FrameMatch match_frames(const ClipPair& pair, const StreamOptions& reading) {
   if (ours.common.empty()) return match_in_order(pair, reading);
 
   FrameMatch match{static_cast<std::int64_t>(ours.common.size()), ours.common, theirs.common, ""};
+  match.unpaired = std::max(std::ssize(ours.lonely), std::ssize(theirs.lonely));
   std::vector<std::string> lonely;
   for (const std::int64_t frame : ours.lonely) lonely.push_back(output.name_of(frame));
   for (const std::int64_t frame : theirs.lonely) lonely.push_back(reference.name_of(frame));

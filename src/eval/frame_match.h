@@ -22,6 +22,7 @@ struct FrameMatch {
   std::vector<std::int64_t> output, reference;
   /// A message with both lengths and the unpaired frames; empty if all frames are paired.
   std::string difference;
+  std::int64_t unpaired = 0;  ///< the number of unpaired frames in the clip that has more of them
 };
 
 /// Throws `oasis::Error` (unreadable_input) for a damaged clip.

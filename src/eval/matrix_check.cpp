@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "core/files/home_path.h"
 #include "data/media/pair_matrix.h"
 #include "eval/clip_evaluation.h"
 #include "eval/frame_match.h"
@@ -51,8 +52,8 @@ at::Tensor colour_thumbnails(const std::filesystem::path& clip,
 
 }  // namespace
 
-std::string describe_wrong_matrix(const ClipPair& pair, const EvaluationOptions& options,
-                                  const ClipResult& scored) try {
+WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& options,
+                              const ClipResult& scored) try {
   StreamOptions reading = stream_options(options);
   reading.pair_matrix = shared_matrix(pair, reading);
   if (reading.pair_matrix == 0 && reading.take_bt601) reading.pair_matrix = kMatrixBt601;
@@ -84,14 +85,20 @@ std::string describe_wrong_matrix(const ClipPair& pair, const EvaluationOptions&
   constexpr double clearly_better = 1.5;
   if (ratio < clearly_better) return {};
   const MatrixName& better = kMatrixNames.at(corrected.pair_matrix);
-  const std::string untagged = (output.guessed ? pair.output : pair.reference).string();
-  return fmt::format(
-      "{} states no colour matrix and was decoded as {}, but fits {} clearly better as {}, so the "
-      "scores are too poor. Score a tagged lossless copy instead: "
-      "ffmpeg -i {:?} -an -sn -vf setparams=colorspace={} -c:v ffv1 tagged.mkv",
-      untagged, kMatrixNames.at(guess).standard,
-      (output.guessed ? pair.reference : pair.output).string(), better.standard, untagged,
-      better.in_ffmpeg);
+  const char* const guessed = kMatrixNames.at(guess).standard;
+  const std::filesystem::path& untagged = output.guessed ? pair.output : pair.reference;
+  return {
+      .better = corrected.pair_matrix,
+      .of_output = output.guessed,
+      .note = fmt::format("the output states no colour matrix, and was decoded as {}, which fits "
+                          "its reference clearly better than {}",
+                          better.standard, guessed),
+      .warning = fmt::format(
+          "{} states no colour matrix and is decoded as {}, but fits {} clearly better as {}, so "
+          "its scores are too poor. Score a tagged lossless copy instead: "
+          "ffmpeg -i {} -an -sn -vf setparams=colorspace={} -c:v ffv1 tagged.mkv",
+          untagged.string(), guessed, (output.guessed ? pair.reference : pair.output).string(),
+          better.standard, as_typed(untagged), better.in_ffmpeg)};
 } catch (const Error& error) {
   if (error.code() != ExitCode::unreadable_input) throw;
   return {};  // Scoring has reported this.

@@ -6,10 +6,18 @@
 
 namespace oasis::eval {
 
-/// Returns a warning with a remedy if the colour matrix of one clip was guessed, and the other
-/// clip's matrix makes a few frames agree clearly better. Beside an RGB clip, BT.601 and BT.709 are
-/// tried. Otherwise returns an empty string. `scored` is the result of `pair` under `options`.
-std::string describe_wrong_matrix(const ClipPair& pair, const EvaluationOptions& options,
-                                  const ClipResult& scored);
+/// A clip whose guessed colour matrix seems to be wrong.
+struct WrongMatrix {
+  int better = 0;            ///< The matrix that fits clearly better, or 0 if there is none.
+  bool of_output = false;    ///< The clip is the output, not the reference.
+  std::string note = {};     ///< The note for scores that use `better`.
+  std::string warning = {};  ///< The cause and the remedy, for scores that use the guess.
+};
+
+/// Tests whether the colour matrix of one clip was guessed, and the other clip's matrix makes a few
+/// frames agree clearly better. Beside an RGB clip, BT.601 and BT.709 are tried. `scored` has the
+/// size and length at which `pair` is scored.
+WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& options,
+                              const ClipResult& scored);
 
 }  // namespace oasis::eval

@@ -99,10 +99,10 @@ Protocol read_protocol(const std::filesystem::path& file,
     protocol.decimals = static_cast<int>(at_least(scores, "decimals", -1));
   });
   root.reject_unknown();
-  protocol.limited_crop =
-      protocol.align == Align::crop && std::ranges::none_of(changes, [](const std::string& change) {
-        return change.starts_with("frames.align=");
-      });
+  protocol.limited_crop = protocol.align != Align::refuse &&
+                          std::ranges::none_of(changes, [](const std::string& change) {
+                            return change.starts_with("frames.align=");
+                          });
   return protocol;
 } catch (const Error& error) {
   // The changes come from options such as --align; oasis-eval has no --set.

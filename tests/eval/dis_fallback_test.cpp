@@ -21,8 +21,12 @@ TEST_F(DisFallback, TheTextAndTheReportDescribeTheComputedFlow) {
     EXPECT_THAT(read_file("r.html"), names_dis);
   }
   EXPECT_THAT(said(), ContainsRegex("not comparable[^\n]*oasis-models get [^\n]*raft"));
-  ASSERT_EQ(run("a.mp4 a.mp4 --metrics psnr,ewarp", "OASIS_MODELS_DIR=empty"), 0) << said();
+  ASSERT_EQ(run("a.mp4 a.mp4 --metrics psnr,ewarp", "OASIS_MODELS_DIR=empty"), 1) << said();
   EXPECT_THAT(said(), HasSubstr("ewarp: not computed"));
+  EXPECT_TRUE(results()["means"].contains("psnr_rgb"));
+  EXPECT_EQ(run("a.mp4 a.mp4 --metrics psnr,ewarp --flow dis", "OASIS_MODELS_DIR=empty"), 0);
+  EXPECT_EQ(run("a.mp4 --metrics edges,lpips", "OASIS_MODELS_DIR=empty"), 0)
+      << "without a reference, LPIPS needs no weights";
 }
 
 }  // namespace

@@ -28,11 +28,11 @@ class Fairness : public test::FolderTest {
   std::filesystem::path shifted_lq(const std::string& name, int pixels) const {
     return filtered(name, fmt::format("crop=192:160:{}:100,scale=48:40", 100 - pixels));
   }
-  nlohmann::json scored(const std::string& arguments) const {
+  nlohmann::json scored(const std::string& arguments, int status = 0) const {
     EXPECT_EQ(shell(test::forked(
                         "oasis-eval --metrics psnr --protocol dove --json r.json --html r.html ") +
                     arguments),
-              0)
+              status)
         << said();
     return nlohmann::json::parse(read_file("r.json"));
   }
@@ -42,7 +42,9 @@ class Fairness : public test::FolderTest {
 
 TEST_F(Fairness, ACentreCropIsNoticedAndAlignedOnRequest) {
   filtered("centre.mkv", "crop=192:149:100:105");
-  const auto unaligned = scored("centre.mkv UDM10/hq/a.mkv");
+  const auto refused = scored("centre.mkv UDM10/hq/a.mkv", /*status=*/3);
+  EXPECT_THAT(refused["clips"][0]["error"].dump(), HasSubstr("pass --align centre"));
+  const auto unaligned = scored("centre.mkv UDM10/hq/a.mkv --align crop");
   EXPECT_LT(unaligned["means"]["psnr_rgb"], 30);
   for (const std::string& text : {said(), unaligned["warnings"].dump(), read_file("r.html")}) {
     EXPECT_THAT(text, HasSubstr("pass --align centre"));

@@ -1,4 +1,4 @@
-// Outputs that start earlier or later than their reference get a warning.
+// Outputs that start earlier or later than their reference fail, or get a warning with --align.
 #include <gmock/gmock.h>
 
 #include "eval_fixture.h"
@@ -12,6 +12,8 @@ using ::testing::IsEmpty;
 
 class FrameOffset : public EvalTest {
  protected:
+  FrameOffset() { options_.protocol = load_protocol("dove", {"frames.align=crop"}); }
+
   /// A pan that starts `offset` frames late, without its first `top` rows.
   static Paint pan(int offset, int top = 0) {
     return [=](int t, int c, int y, int x) {
@@ -60,6 +62,38 @@ TEST_F(FrameOffset, ChangesNoScoreAndIsReportedForCachedOnes) {
     EXPECT_EQ(evaluation.result.means, means);
     EXPECT_THAT(evaluation.result.warnings, ElementsAre(HasSubstr("offset of +4,")));
   }
+}
+
+TEST_F(FrameOffset, FailsTheClipBeforeTheMeansUnlessTheLengthsAreEqual) {
+  const auto truth = make_clip("gt", 12, 32, 32, pan(0));
+  const std::vector<ClipPair> pairs = {
+      {"late", make_clip("late", 10, 32, 32, pan(-2)), truth, {}, ""},
+      {"equal", make_clip("equal", 12, 32, 32, pan(-2)), truth, {}, ""}};
+  for (const char* protocol : {"dove", "plain"}) {
+    options_.protocol = load_protocol(protocol);
+    const EvaluationResult result = evaluate(pairs, options_).result;
+    EXPECT_THAT(result.clips[0].error, HasSubstr("offset of -2,")) << protocol;
+    EXPECT_EQ(result.means, result.clips[1].scores) << protocol;
+    options_.frames = {0, 8};  // The protocol plain accepts the pair only within a range.
+  }
+}
+
+TEST_F(FrameOffset, FailsAClipWhoseScoreIsCached) {
+  make_clip("gt", 12, 32, 32, pan(0));
+  const auto output = make_clip("out", 10, 32, 32, pan(-2));
+  options_.protocol = load_protocol("dove");
+  options_.clips = folder_ / "cache";
+  options_.checked = CheckedClips::none;
+  EXPECT_EQ(scored(output).result.clips[0].error, "");
+  options_.checked = CheckedClips::outputs;
+  EXPECT_THAT(scored(output).result.clips[0].error, HasSubstr("offset of -2,"));
+}
+
+TEST_F(FrameOffset, AFlatClipFitsEveryCrop) {
+  make_clip("gt", 1, 32, 32, [](int, int, int y, int x) { return x + y == 0 ? 1 : 0; });
+  EXPECT_THAT(warnings(
+                  1, [](int, int, int, int) { return 0; }, 24),
+              IsEmpty());
 }
 
 TEST_F(FrameOffset, IsNotSeenInFramesThatArePairedByNumber) {

@@ -67,7 +67,9 @@ TEST_F(IqaHelper, RunsInThePythonOfPipsLauncherAndNamesIt) {
 
 TEST_F(IqaHelper, OnlyItsMetricsNeedPython) {
   const std::string no_python = "PATH=" + test::shell_word(test::bin_dir());
-  EXPECT_EQ(run("lq lq --metrics all", no_python), 0) << said();
+  EXPECT_EQ(run("lq lq --metrics all", no_python), 1) << "some metrics have no weights";
+  EXPECT_THAT(results()["means"].dump(), HasSubstr("psnr_rgb"));
+  EXPECT_THAT(said(), testing::Not(HasSubstr("iqa:")));
   EXPECT_EQ(run(both_, no_python), 2);
   EXPECT_THAT(said(), HasSubstr("cannot start python3"));
 }

@@ -1,6 +1,9 @@
 // oasis-eval notices mistakes that would spoil a score, and its remedies work.
 #include <fstream>
+#include <functional>
+#include <vector>
 
+#include "core/files/file_hash.h"
 #include "eval/interlaced_reference.h"
 #include "eval_shell.h"
 
@@ -20,24 +23,92 @@ class PairWarnings : public EvalShell {
     for (const auto& warning : result["warnings"]) lines += warning.get<std::string>() + "\n";
     return lines;
   }
+
+  /// Returns the error of a pair that must not be scored.
+  std::string refusal(const std::string& arguments) const {
+    EXPECT_EQ(run("--metrics psnr " + arguments), 3) << said();
+    return results()["clips"][0].value("error", "");
+  }
+
+  /// Makes the cached scores look like those of release 0.14.0, after `edit` has changed each file.
+  void age_cache(const std::function<void(nlohmann::json&)>& edit) const {
+    const std::filesystem::directory_iterator files(folder_ / "r.json.clips");
+    for (const auto& file : std::vector(begin(files), end(files))) {
+      auto cached = nlohmann::json::parse(read_file(file.path()));
+      std::filesystem::remove(file);
+      cached["versions"].erase("max_cut");
+      edit(cached);
+      write_file(
+          fmt::format("r.json.clips/{}-{:016x}.json", cached["clips"][0]["name"].get<std::string>(),
+                      hash_text(cached["versions"]["key"].get<std::string>())),
+          cached.dump());
+    }
+  }
 };
 
-TEST_F(PairWarnings, AWronglyGuessedMatrixIsNamedWithARemedy) {
+TEST_F(PairWarnings, AReferenceWithAWronglyGuessedMatrixFailsWithARemedy) {
   for (const auto& [size, matrix] : {std::pair("1280x64", "smpte170m"), {"96x64", "bt709"}}) {
     pattern("untagged.mp4", size, 1);
     pattern("stated.mp4", size, 1, fmt::format("setparams=colorspace={}", matrix));
     make_clip("rgb.mkv", "-i stated.mp4 -c:v ffv1 -pix_fmt bgr0");
     const std::string named = "untagged.mp4 states no colour matrix";
-    EXPECT_THAT(warnings("rgb.mkv untagged.mp4"), HasSubstr(named));
-    EXPECT_THAT(warnings("untagged.mp4 stated.mp4"), HasSubstr(named));
-    const std::string warning = warnings("stated.mp4 untagged.mp4");
-    ASSERT_THAT(warning, HasSubstr(named));
+    EXPECT_THAT(refusal("rgb.mkv untagged.mp4"), HasSubstr(named));
+    EXPECT_THAT(warnings("stated.mp4 untagged.mp4 --protocol plain"), HasSubstr(named));
     EXPECT_LT(results()["means"]["psnr_rgb"].get<double>(), 35);
-    ASSERT_EQ(shell(warning.substr(warning.find("ffmpeg")) + "true"), 0) << said();
+    EXPECT_THAT(refusal("stated.mp4 untagged.mp4"), HasSubstr(named)) << "with a cached score";
+    ASSERT_EQ(shell("mv untagged.mp4 '$HOME.mp4'"), 0);
+    const std::string error = refusal("stated.mp4 '$HOME.mp4'");
+    ASSERT_EQ(shell(error.substr(error.find("ffmpeg"))), 0) << said();
     EXPECT_EQ(warnings("stated.mp4 tagged.mkv"), "");
     EXPECT_EQ(results()["means"]["psnr_rgb"], "inf");
     ASSERT_EQ(shell("rm *.mp4 *.mkv"), 0);
   }
+}
+
+TEST_F(PairWarnings, AnUntaggedOutputGetsTheMatrixThatFitsExceptUnderDove) {
+  pattern("untagged.mp4", "96x64", 1);
+  pattern("stated.mp4", "96x64", 1, "setparams=colorspace=bt709");
+  for (const std::string cache : {"none", "current", "old"}) {
+    if (cache == "old") {
+      age_cache([](nlohmann::json& cached) {
+        cached["clips"][0]["notes"].clear();
+        cached["clips"][0]["scores"]["psnr_rgb"] = 30;
+      });
+    }
+    EXPECT_EQ(warnings("untagged.mp4 stated.mp4"), "");
+    EXPECT_EQ(said().find("already done") != std::string::npos, cache == "current");
+    EXPECT_EQ(results()["means"]["psnr_rgb"], "inf") << cache;
+    EXPECT_THAT(results()["clips"][0]["notes"].dump(), HasSubstr("was decoded as BT.709"));
+  }
+  EXPECT_THAT(warnings("untagged.mp4 stated.mp4 --protocol dove"), HasSubstr("decoded as BT.601"));
+  EXPECT_LT(results()["means"]["psnr_rgb"].get<double>(), 35);
+}
+
+TEST_F(PairWarnings, AProtocolAloneLeavesOutAtMost16Frames) {
+  for (const int frames : {3, 4, 20}) pattern(fmt::format("{}.mp4", frames), "32x32", frames);
+  EXPECT_EQ(warnings("4.mp4 20.mp4 --protocol dove"), "");
+  EXPECT_EQ(warnings("3.mp4 20.mp4 --protocol dove --frames 0:19"), "");
+  EXPECT_THAT(refusal("20.mp4 3.mp4 --protocol dove"), HasSubstr("at most 16 frames"));
+  EXPECT_EQ(warnings("3.mp4 20.mp4 --protocol dove --align crop"), "");
+  age_cache([](nlohmann::json& cached) {
+    std::string key = cached["versions"]["key"];
+    cached["versions"]["key"] = key.insert(key.rfind("metrics "), "limited crop\n");
+  });
+  EXPECT_THAT(refusal("3.mp4 20.mp4 --protocol dove"), HasSubstr("at most 16 frames"));
+}
+
+TEST_F(PairWarnings, ATestSetIsJudgedByItsLqClips) {
+  const std::string pan = "scroll=h=0.03,trim=start_frame={},setpts=PTS-STARTPTS,scale={}";
+  pattern("set/GT/a.mp4", "96x64", 12, fmt::format(fmt::runtime(pan), 0, "96:64"));
+  pattern("set/LQ/a.mp4", "96x64", 12, fmt::format(fmt::runtime(pan), 2, "24:16"));
+  // The range shortens the output, but the set's own clips have equal lengths.
+  const std::string set = "--metrics psnr --model bicubic --dataset set --output out --frames 0:8";
+  EXPECT_EQ(run(set), 0) << said();
+  std::filesystem::remove(folder_ / "set/LQ/a.mp4");
+  pattern("set/LQ/a.mp4", "96x64", 10, fmt::format(fmt::runtime(pan), 2, "24:16"));
+  EXPECT_EQ(run(set), 3);
+  EXPECT_THAT(said(), HasSubstr("LQ/a.mp4 fits its reference clearly better at a frame offset"));
+  EXPECT_EQ(run(set + " --align crop"), 0) << said();
 }
 
 TEST_F(PairWarnings, AnInterlacedReferenceIsNamedWithARemedy) {
@@ -50,7 +121,8 @@ TEST_F(PairWarnings, AnInterlacedReferenceIsNamedWithARemedy) {
                                     Not(HasSubstr("offset")));
   EXPECT_EQ(run("out.mkv tape.mp4 --metrics psnr"), 3);
   EXPECT_THAT(said(), cause);
-  EXPECT_THAT(warnings("out.mkv tape.mp4 --frames 0:4"), cause);
+  EXPECT_THAT(refusal("out.mkv tape.mp4 --frames 0:4"), HasSubstr("tape.mp4 is interlaced"));
+  EXPECT_THAT(warnings("out.mkv tape.mp4 --frames 0:4 --align crop"), cause);
   const std::string warning = warnings("out.mkv tape.mp4 --align crop");
   ASSERT_THAT(warning, cause);
   ASSERT_EQ(shell(warning.substr(warning.find("copy: ") + 6) + "true"), 0) << said();

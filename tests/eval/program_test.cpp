@@ -27,7 +27,7 @@ TEST_F(EvalProgram, ScoresWhatItCanAndSaysTheRest) {
   const std::string arguments =
       "--output out --reference gt --metrics psnr,ssim,lpips --protocol dove "
       "--published UDM10 --json r.json --csv r.csv --html r.html";
-  EXPECT_EQ(run(arguments), 6);
+  EXPECT_EQ(run(arguments), 1);
   EXPECT_THAT(said(), HasSubstr("error: b: "));
   EXPECT_THAT(said(), HasSubstr("lpips: not computed: run oasis-models get lpips-alex"));
   EXPECT_THAT(said(), HasSubstr("25.63"));
@@ -37,8 +37,9 @@ TEST_F(EvalProgram, ScoresWhatItCanAndSaysTheRest) {
   EXPECT_EQ(json.at("clips")[0].at("per_frame").at("psnr_rgb").size(), 2U);
   EXPECT_THAT(read_file("r.csv"), HasSubstr("mean"));
   EXPECT_THAT(read_file("r.html"), HasSubstr("</html>"));
-  EXPECT_EQ(run(arguments), 6);
+  EXPECT_EQ(run(arguments), 1);
   EXPECT_THAT(said(), HasSubstr("a: already done"));
+  EXPECT_EQ(run("--output out --reference gt --metrics psnr"), 6);
 }
 
 TEST_F(EvalProgram, MissingWeightsGetOneMessage) {

@@ -56,7 +56,7 @@ class FourNumbers(ProgramTest):
     def test_only_the_default_metrics_of_plain_get_dis_flow(self) -> None:
         self.assertEqual(self.score("")[-1], "ewarp_dis")
         self.assertNotIn("ewarp_dis", self.score("--protocol dove"))
-        self.assertEqual(self.score("--metrics psnr,ewarp"), ["psnr_rgb"])
+        self.assertEqual(self.score("--metrics psnr,ewarp", status=1), ["psnr_rgb"])
         self.assertIn("--flow dis", self.said)
 
     def test_other_weights_are_accepted_as_a_deviation(self) -> None:

@@ -2,6 +2,7 @@
 
 #include <c10/core/Device.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -13,6 +14,13 @@
 #include "oasis/infer/frame_range.h"
 
 namespace oasis::eval {
+
+/// Which clip of each pair is checked for misalignment with the reference.
+enum class CheckedClips : std::uint8_t {
+  outputs,
+  inputs,  ///< The LQ clip, resized to the size of the output that was upscaled from it.
+  none,
+};
 
 /// What to measure, and how.
 struct EvaluationOptions {
@@ -33,6 +41,11 @@ struct EvaluationOptions {
   std::size_t max_clips_with_pictures = 50;
   std::vector<std::string> preferred_clips = {};
   bool download_iqa_weights = false;  ///< lets `pyiqa` download what the "iqa:NAME" metrics need
+  CheckedClips checked = CheckedClips::outputs;
+  /// The user has named no protocol. If that protocol guesses colour matrices by frame size, a clip
+  /// then fails if the guess for its reference seems wrong.
+  bool is_default_protocol = false;
+  bool requires_weights = false;  ///< A metric without weights sets `Evaluation::failure`.
 };
 
 /// What came of it.

@@ -27,6 +27,8 @@ enum class UntaggedMatrix {
 /// The most pixels of width or height that a protocol file may crop on its own authority. Rounding
 /// a size to a network's stride stays within this; a wrong scale factor does not.
 inline constexpr std::int64_t kMaxProtocolCrop = 16;
+/// The most frames that a protocol file may leave out of an output or its reference.
+inline constexpr std::int64_t kMaxProtocolCut = 16;
 
 /// Everything that a table of scores depends on besides the clips: `configs/protocols/*.yaml`.
 struct Protocol {
@@ -58,8 +60,9 @@ struct Protocol {
 
   int decimals = -1;  ///< clip scores are rounded to so many before the mean of the set; -1: not
 
-  /// `crop` refuses sizes that differ by more than `kMaxProtocolCrop`. `load_protocol` sets this if
-  /// the file asks for `crop`, unless `changes` sets "frames.align".
+  /// Refuses a pair that seems misaligned or would lose more than `kMaxProtocolCut` frames. `crop`
+  /// also refuses sizes that differ by more than `kMaxProtocolCrop`. `load_protocol` sets this if
+  /// the file asks for `crop` or `resize`, unless `changes` sets "frames.align".
   bool limited_crop = false;
 };
 

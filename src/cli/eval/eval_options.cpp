@@ -48,9 +48,10 @@ number; images of different sizes are scored separately. An interrupted run
 resumes with the unfinished clips (finished ones are cached in the folder
 FILE.clips next to the results).
 
-Exit status: 0 success, 1 failure, 2 usage error, 3 nothing could be scored,
-4 out of memory, 6 some clips or weight files were invalid and the rest was
-scored, 130 interrupted, 143 terminated.)";
+Exit status: 0 success, 1 failure or missing weights for one of --metrics,
+2 usage error, 3 nothing could be scored, 4 out of memory, 6 some clips or
+weight files were invalid and the rest was scored, 130 interrupted,
+143 terminated.)";
 
 /// Arguments that are interpreted once the mode is known.
 struct EvalArguments {
@@ -259,6 +260,9 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
   options.sets.published = options.published;
   options.sets.resume = !options.fresh;
   options.default_metrics = given.metrics.empty();
+  evaluation.requires_weights = !options.default_metrics;
+  evaluation.is_default_protocol = app.count("--protocol") == 0;
+  if (upscales) evaluation.checked = eval::CheckedClips::inputs;
   for (const char* name : {"--reference", "--input", "--frames", "--metrics", "--protocol",
                            "--align", "--border", "--flow", "--ewarp-mode", "--dover-repeats",
                            "--pulse-periods", "--weights", "--unchecked-weights", "--fresh"}) {
