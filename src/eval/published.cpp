@@ -5,15 +5,22 @@
 
 #include <algorithm>
 #include <set>
+#include <string_view>
+#include <utility>
 
 #include "config/config_node.h"
 #include "config/words.h"
 #include "core/files/folder_search.h"
 #include "eval/metric.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::eval {
 namespace {
+
+/// The number of clips in each test set (https://github.com/zhengchen1999/DOVE#datasets).
+constexpr std::pair<std::string_view, std::int64_t> kPublishedClips[] = {
+    {"UDM10", 10}, {"SPMCS", 30}, {"YouHQ40", 40}, {"RealVSR", 50}, {"MVSR4x", 15}};
 
 // Columns of tables: metrics, and the parts of DOVER.
 bool is_column(const std::string& key) {
@@ -79,6 +86,40 @@ std::vector<PublishedRow> published_rows(const std::filesystem::path& folder,
   for (const auto& row : read_tables(folder)) sets.insert(row.set);
   throw Error(ExitCode::usage, fmt::format("--published {}: unknown test set; choose from {}", set,
                                            fmt::join(sets, ", ")));
+}
+
+std::string describe_other_clip_count(const EvaluationResult& result) {
+  if (result.published.empty()) return {};
+  std::int64_t scored = 0;
+  for (const auto& [key, clips] : result.mean_clips) scored = std::max(scored, clips);
+  for (const auto& [set, clips] : kPublishedClips) {
+    if (!result.published.front().set.starts_with(set) || scored == clips) continue;
+    return fmt::format(
+        "the published rows are not comparable: {} has {} clips, but these means cover {}", set,
+        clips, scored);
+  }
+  return {};
+}
+
+void fit_published_rows(EvaluationResult& result) {
+  // Without antialiasing, the column "dover" is already the one that the papers report.
+  const bool antialiased = std::ranges::any_of(result.protocol_text, [](const std::string& line) {
+    return line.starts_with("DOVER: antialiasing on");
+  });
+  const auto move_dover = [](auto& by_metric) {
+    if (const auto dover = by_metric.extract("dover"))
+      by_metric[kDoverNoAntialias] = dover.mapped();
+  };
+  const std::string warning = describe_other_clip_count(result);
+  constexpr std::string_view mark = " (another number of clips: not comparable)";
+  for (PublishedRow& row : result.published) {
+    if (!warning.empty() && row.source.find(mark) == std::string::npos) row.source += mark;
+    if (!antialiased || row.method.ends_with("(reproduced)")) continue;
+    move_dover(row.values);
+    move_dover(row.warnings);
+  }
+  if (warning.empty() || std::ranges::count(result.warnings, warning) > 0) return;
+  log::warn("{}: {}", result.published.front().set, result.warnings.emplace_back(warning));
 }
 
 }  // namespace oasis::eval

@@ -18,4 +18,13 @@ std::vector<PublishedRow> published_rows(const std::filesystem::path& folder,
 std::vector<PublishedRow> find_published_rows(const std::filesystem::path& folder,
                                               const std::string& set);
 
+/// Returns a warning if the means of `result` cover another number of clips than its published rows
+/// do. Otherwise returns an empty string.
+std::string describe_other_clip_count(const EvaluationResult& result);
+
+/// Fits the published rows of `result` to how it was scored, and may be called again. The papers'
+/// DOVER moves to the column without antialiasing. If the number of clips differs, the rows are
+/// marked as not comparable, and a warning is logged and recorded.
+void fit_published_rows(EvaluationResult& result);
+
 }  // namespace oasis::eval

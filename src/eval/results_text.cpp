@@ -105,7 +105,7 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
   std::erase_if(published, [&](const MetricInfo& metric) {
     return std::ranges::none_of(sets, [&](const SetResult& set) {
       return std::ranges::any_of(set.result.published, [&](const PublishedRow& row) {
-        return row.values.contains(metric.key == kDoverNoAntialias ? "dover" : metric.key);
+        return row.values.contains(metric.key);
       });
     });
   });

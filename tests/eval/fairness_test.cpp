@@ -68,14 +68,25 @@ TEST_F(Fairness, AShiftOfOnePixelOrMoreIsNoticed) {
   EXPECT_THAT(warning(-8), HasSubstr("(-8.0, "));
 }
 
-TEST_F(Fairness, PublishedRowsAreComparableOnlyInDovesLayout) {
+TEST_F(Fairness, PublishedRowsAreComparableOnlyInDovesLayoutAndWithAllClips) {
   shifted_lq("UDM10/lq/a.mkv", 2);
   const std::string arguments = "--model bicubic --dataset UDM10 --output out";
   const std::string warnings = scored(arguments)["sets"][0]["warnings"].dump();
   for (const std::string& text : {said(), warnings, read_file("r.html")}) {
-    EXPECT_THAT(text, ::testing::AllOf(HasSubstr("rows are not comparable"), HasSubstr("shifted")));
+    EXPECT_THAT(text,
+                ::testing::AllOf(HasSubstr("not comparable: they were"), HasSubstr("shifted")));
   }
   ASSERT_EQ(shell("cd UDM10 && mv hq GT && mv lq LQ"), 0);
+  for (const std::string& one_clip :
+       {arguments, std::string("out/UDM10 UDM10/GT --published udm10")}) {
+    const std::string json = scored(one_clip + " --csv r.csv").dump();
+    for (const std::string& text : {said(), json, read_file("r.html")}) {
+      EXPECT_THAT(text, HasSubstr("not comparable: UDM10 has 10 clips, but these means cover 1"));
+    }
+  }
+  EXPECT_THAT(read_file("out/summary.csv"), HasSubstr("another number of clips: not comparable"));
+  ASSERT_EQ(shell("for n in $(seq 9); do for d in UDM10/*; do cp $d/a.mkv $d/$n.mkv; done; done"),
+            0);
   scored(arguments);
   EXPECT_THAT(said(), Not(HasSubstr("not comparable")));
 }

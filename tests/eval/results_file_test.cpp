@@ -118,6 +118,25 @@ TEST_F(EvalTest, ShippedTablesAreWhole) {
   }
 }
 
+TEST_F(EvalTest, ThePapersDoverStandsBesideTheScoreWithoutAntialiasing) {
+  make_clip("out/a", 1, 32, 32, pattern_reference);
+  make_clip("gt/a", 1, 32, 32, pattern_reference);
+  for (const auto& [protocol, key] :
+       {std::pair("dove", "dover_no_antialias"), {"plain", "dover"}}) {
+    EvaluationResult result = score(options("psnr", protocol)).result;
+    result.published = published_rows(configs_folder("published"), "UDM10");
+    fit_published_rows(result);
+    const PublishedRow& paper = result.published.back();
+    EXPECT_EQ(paper.values.at(key), 0.7863);
+    EXPECT_EQ(paper.values.count("dover") + paper.values.count("dover_no_antialias"), 1U);
+    EXPECT_TRUE(paper.warnings.contains(key));
+    EXPECT_EQ(result.published.front().values.at("dover"), 0.5664) << "the reproduced row";
+    const std::string once = to_json(result);
+    fit_published_rows(result);
+    EXPECT_EQ(to_json(result), once);
+  }
+}
+
 TEST_F(EvalTest, ATableWithAnUnknownMetricIsRefused) {
   write_file("t/x.yaml", "source: s\nrows:\n- {method: m, set: S, values: {pnsr: 1}}\n");
   EXPECT_THROW(published_rows(folder_ / "t", "S"), Error);

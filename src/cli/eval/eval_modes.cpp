@@ -132,6 +132,7 @@ ExitCode evaluate_clips(const EvalOptions& options) {
   auto published = requested_rows(options);
   auto result = evaluate(options, options.output, code);
   result.published = std::move(published);
+  eval::fit_published_rows(result);
   write(result, options);
   if (!options.html.empty()) eval::write_page(result, options.html);
   return code;
@@ -170,7 +171,8 @@ ExitCode compare_methods(EvalOptions options) {
   }
   if (options.evaluation.method.empty()) eval::name_methods_apart(methods, paths);
   if (!published.empty()) methods.front().published = std::move(published);
-  const eval::Comparison comparison = eval::compare(std::move(methods));
+  eval::Comparison comparison = eval::compare(std::move(methods));
+  for (eval::EvaluationResult& method : comparison.methods) eval::fit_published_rows(method);
   write(comparison, options);
   if (!options.html.empty()) eval::write_page(comparison, options.html);
   return comparison.empty ? eval::more_severe(code, ExitCode::unreadable_input) : code;

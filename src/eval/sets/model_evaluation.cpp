@@ -82,6 +82,10 @@ std::pair<SetResult, ExitCode> score_set(const ListedSet& set, UpscaledSet upsca
   done.result.versions["model"] = model.text;
   done.result.versions["model_settings"] = model.settings.text();
   done.result.published = set.published;
+  fit_published_rows(done.result);
+  if (std::string note = describe_other_clip_count(done.result); !note.empty()) {
+    upscaled.notes.push_back(std::move(note));
+  }
   add_cautions(set, set.shift, done.result, upscaled.notes);
   if (upscaled.downscaled && !done.result.published.empty()) {
     done.result.deviations.emplace_back("input downscaled");
