@@ -239,6 +239,27 @@ bool may_be_same_reference(const std::filesystem::path& a, const std::filesystem
   return (a / "").parent_path().filename() == (b / "").parent_path().filename();
 }
 
+/// Gives the clips of `method` the names that `other` has for them, if those only lack folders, as
+/// "calendar" does for "GT/calendar" and "calendar/truth". A clip keeps its name if the match is
+/// ambiguous.
+void match_shorter_names(EvaluationResult& method, const EvaluationResult& other) {
+  const ClipsByName ours = good_clips(method), theirs = good_clips(other);
+  std::map<std::string, std::vector<ClipResult*>> matches;
+  for (ClipResult& clip : method.clips) {
+    const std::string& name = clip.name;
+    if (theirs.contains(name) || name.find('/') == std::string::npos) continue;
+    std::string shorter = name;
+    while (!theirs.contains(shorter) && shorter.find('/') != std::string::npos) {
+      shorter.erase(0, shorter.find('/') + 1);
+    }
+    if (!theirs.contains(shorter)) shorter = name.substr(0, name.rfind('/'));
+    if (theirs.contains(shorter) && !ours.contains(shorter)) matches[shorter].push_back(&clip);
+  }
+  for (const auto& [name, clips] : matches) {
+    if (clips.size() == 1) clips.front()->name = name;
+  }
+}
+
 }  // namespace
 
 void match_single_clips(std::vector<EvaluationResult>& methods) {
@@ -294,6 +315,9 @@ Comparison compare(std::vector<EvaluationResult> methods) {
   for (auto& method : methods) {
     const int count = ++seen[method.method];
     if (count > 1) method.method += fmt::format(" ({})", count);
+  }
+  for (EvaluationResult& method : methods) {
+    for (const EvaluationResult& other : methods) match_shorter_names(method, other);
   }
   match_single_clips(methods);
   Comparison comparison;

@@ -132,5 +132,24 @@ TEST(Compare, OtherProtocolsAreSaid) {
   EXPECT_THROW(compare({second}), Error);
 }
 
+TEST(ComparisonNames, MatchWithoutTheFolderOfTheGroundTruthUnlessThatIsAmbiguous) {
+  const auto named = [](const std::vector<std::string>& names) {
+    EvaluationResult result;
+    result.metrics = {{"edges", "Edges", "", "", true, 0}};
+    for (const std::string& name : names) {
+      ClipResult& clip = result.clips.emplace_back();
+      clip.name = name;
+      clip.scores["edges"] = 1;
+    }
+    return result;
+  };
+  const EvaluationResult plain = named({"a", "b"});
+  for (const auto& other : {named({"test/GT/a", "test/GT/b"}), named({"a/truth", "b/truth"})}) {
+    EXPECT_EQ(compare({plain, other}).differences.at(0).clips, 2);
+    EXPECT_EQ(compare({other, plain}).differences.at(0).clips, 2);
+  }
+  EXPECT_TRUE(compare({plain, named({"city/a", "wood/a"})}).empty);
+}
+
 }  // namespace
 }  // namespace oasis::eval

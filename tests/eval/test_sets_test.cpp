@@ -388,14 +388,42 @@ TEST(PlanClipSizes, FollowsTheSetAndTheModelsScale) {
   EXPECT_EQ(plan({320, 180}, {}, 3), "320x180 -> 960x540");
 }
 
-TEST_F(TestSets, ReplacingOtherScoresWarnsEvenIfTheirClipsAreDeleted) {
+TEST_F(TestSets, OtherScoresAreSetAsideEvenIfTheirClipsAreDeleted) {
   add_clip("set", "000", 16, quarter_waves);
-  ASSERT_EQ(run("--dataset set"), 0) << said();
-  for (const std::string& options : std::vector<std::string>{"", " --color-fix wavelet"}) {
-    std::filesystem::remove_all(folder_ / "out/set");
-    ASSERT_EQ(run("--dataset set" + options), 0) << said();
-    EXPECT_EQ(said().find("set.json holds the scores") == std::string::npos, options.empty());
+  add_clip("more", "000", 16, quarter_waves);
+  ASSERT_EQ(run("--dataset set more"), 0) << said();
+  std::filesystem::remove_all(folder_ / "out/set");
+  ASSERT_EQ(run("--dataset set more"), 0) << said();
+  EXPECT_FALSE(exists(folder_ / "out/earlier-1"));
+  ASSERT_EQ(shell("mkdir first && cp out/*.json out/*.csv first && rm -r out/set"), 0);
+  for (int repeat = 0; repeat < 2; ++repeat) {
+    ASSERT_EQ(run("--dataset set --color-fix wavelet"), 0) << said();
   }
+  EXPECT_FALSE(exists(folder_ / "out/earlier-2"));
+  ASSERT_EQ(run("--dataset more"), 0) << said();
+  EXPECT_EQ(shell("diff -r first out/earlier-1 && grep wavelet out/earlier-2/set.json"), 0)
+      << said();
+}
+
+TEST_F(TestSets, ClipsAreNamedWithoutTheFolderOfTheGroundTruth) {
+  const auto add = [this](const std::string& gt, const std::string& lq) {
+    make_clip(gt, kSetFrames, 64, 64, colour_waves);
+    make_clip(lq, kSetFrames, 16, 16, quarter_waves);
+  };
+  add("vid/GT/city/a", "vid/BIx4/city/a");
+  add("udm/a/truth", "udm/a/blur4");
+  for (const std::string place : {"city", "wood"}) {
+    add("two/" + place + "/HR/a", "two/" + place + "/LR/a");
+  }
+  ASSERT_EQ(run("--dataset vid udm two"), 0) << said();
+  EXPECT_THAT(read_file("out/vid.csv"), HasSubstr("\ncity/a,"));
+  EXPECT_THAT(read_file("out/udm.csv"), HasSubstr("\na,"));
+  EXPECT_THAT(read_file("out/two.csv"), HasSubstr("\nwood/HR/a,"));
+
+  // Release 0.14.0 stored the upscaled clip under its whole name.
+  ASSERT_EQ(shell("cd out/vid && mkdir GT && mv city GT"), 0);
+  ASSERT_EQ(run("--dataset vid"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("city/a: already upscaled"));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "eval/iqa/iqa_metrics.h"
 #include "eval/metric_failure.h"
 #include "eval/published.h"
+#include "eval/sets/earlier_results.h"
 #include "eval/sets/test_set.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -32,23 +33,6 @@ void create_output_folder(const fs::path& folder) {
   if (!error) return;
   throw Error(ExitCode::usage, fmt::format("--output: cannot create the folder {}: {}",
                                            folder.string(), error.message()));
-}
-
-/// The upscaled clips may have been deleted, so only the results file shows whose scores these are.
-void warn_of_other_results(const fs::path& file, const jobs::ModelRecord& identity) {
-  if (!fs::exists(file)) return;
-  try {
-    EvaluationResult earlier = read_results(file);
-    const std::string& settings = earlier.versions["model_settings"];
-    const bool edited = !settings.empty() && settings != identity.settings.text();
-    if (earlier.versions["model"] == identity.text && !edited) return;
-    log::warn(
-        "{} holds the scores of another model or other settings ({}), and will be replaced: to "
-        "keep it, stop now and choose another --output",
-        file.string(), earlier.method);
-  } catch (const Error& error) {
-    log::warn("{}; it will be replaced", error.what());
-  }
 }
 
 /// Adds what limits the meaning of a set's scores to its reports, and to the summary's `notes`.
@@ -116,13 +100,12 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();
-    for (const TestSet& set : sets) {
-      warn_of_other_results(job.output / (set.name + ".json"), identity);
-    }
+    set_other_results_aside(job.output, sets, identity);
     for (const TestSet& set : sets) {
       log::info("{}: input {}, ground truth {}", set.name, set.lq.string(),
                 set.gt.empty() ? "none" : set.gt.string());
       create_output_folder(job.output / set.name);
+      rename_earlier_clips(set, job.output / set.name);
       upscaled.push_back(upscaler.upscale(set, job.output / set.name, job.resume));
     }
   }

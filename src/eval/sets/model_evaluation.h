@@ -44,8 +44,9 @@ void write_set_results(const std::filesystem::path& folder, const SetResult& set
 using SetScored = std::function<void(const SetResult& set, ExitCode code)>;
 
 /// Upscales every set into `output`/SET/, unloads the model, and scores the outputs. Writes
-/// SET.json and SET.csv for each set and summary.csv into `output`. A clip that cannot be upscaled
-/// or scored has an `error`. Throws `oasis::Error` for failures that affect all clips.
+/// SET.json and SET.csv for each set and summary.csv into `output`, after setting those of another
+/// model aside. A clip that cannot be upscaled or scored has an `error`. Throws `oasis::Error` for
+/// failures that affect all clips.
 std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
                                       const SetScored& scored);
 

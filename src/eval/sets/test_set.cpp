@@ -6,12 +6,14 @@
 #include <initializer_list>
 #include <map>
 #include <regex>
+#include <set>
 #include <system_error>
 #include <utility>
 
 #include "core/files/folder_search.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
+#include "data/media/name_marks.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -97,6 +99,21 @@ std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
   return clips;
 }
 
+/// Returns the name of `hq` without the folders in which it differs from its LQ clip: "GT/calendar"
+/// and "calendar/truth" become "calendar".
+std::string name_without_role(const data::FoundClip& hq, const data::FoundClip& lq) {
+  const fs::path whole = hq.name;
+  fs::path name = whole.filename(), ours = whole.parent_path();
+  fs::path theirs = fs::path(lq.name).parent_path();
+  const bool is_role = data::read_marks(name, /*is_folder=*/true).key.empty();
+  if (is_role && !ours.empty() && ours == theirs) return ours;
+  for (; ours.has_filename() && ours.filename() == theirs.filename();
+       ours = ours.parent_path(), theirs = theirs.parent_path()) {
+    name = ours.filename() / name;
+  }
+  return name;
+}
+
 /// One set for each version of the LQ clips, in any paired layout of docs/datasets.md.
 std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& name,
                                    data::ContentCheck check) {
@@ -104,13 +121,23 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
   data::Dataset dataset = data::find_dataset(folder, {.scale = 0, .check = check}, signatures);
   data::check_stated_pairs(dataset, check, signatures);
   for (const std::string& warning : dataset.warnings) log::warn("{}", warning);
+  std::map<std::string, std::set<std::string>> namesakes;
+  for (const data::DatasetClip& clip : dataset.clips) {
+    if (clip.lq) namesakes[name_without_role(clip.hq, *clip.lq)].insert(clip.hq.name);
+  }
+  // Clips such as city/GT/000 and forest/GT/000 need their whole names.
+  const bool are_unique =
+      std::ranges::all_of(namesakes, [](const auto& same) { return same.second.size() == 1; });
   std::map<std::string, std::vector<ClipPair>> variants;
   for (const auto& [hq, lq, variant, stated, mismatch] : dataset.clips) {
     if (!lq) continue;
     std::string label = variant;
     std::ranges::replace(label, '/', '-');
-    variants[label].push_back(
-        {hq.name, {}, hq.path, lq->path, mismatch_problem(hq.path, mismatch)});
+    variants[label].push_back({are_unique ? name_without_role(hq, *lq) : hq.name,
+                               {},
+                               hq.path,
+                               lq->path,
+                               mismatch_problem(hq.path, mismatch)});
   }
   if (!variants.empty()) log::info("found {} in {}", dataset.summary, folder.string());
   std::vector<TestSet> sets;

@@ -1,0 +1,78 @@
+#include "eval/sets/earlier_results.h"
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <set>
+#include <string>
+#include <system_error>
+
+#include "media/result_mark.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "oasis/eval/results_file.h"
+
+namespace oasis::eval {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The upscaled clips may have been deleted, so only the results file shows whose scores these are.
+bool holds_other_results(const fs::path& file, const jobs::ModelRecord& model) try {
+  if (std::error_code error; !fs::is_regular_file(file, error)) return false;
+  auto versions = read_results(file).versions;
+  const std::string settings = versions["model_settings"];
+  return versions["model"] != model.text ||
+         (!settings.empty() && settings != model.settings.text());
+} catch (const Error&) {
+  return true;  // An unreadable file is kept as well.
+}
+
+}  // namespace
+
+void set_other_results_aside(const fs::path& output, const std::vector<ListedSet>& sets,
+                             const jobs::ModelRecord& model) {
+  std::set<std::string> names;
+  for (const ListedSet& set : sets) names.insert(set.name);
+  std::ifstream summary(output / "summary.csv");
+  std::string line;
+  std::getline(summary, line);  // This skips the header.
+  while (std::getline(summary, line)) names.insert(line.substr(0, line.find(',')));
+  std::vector<std::string> files = {"summary.csv"};
+  for (const std::string& name : names) {
+    if (!holds_other_results(output / (name + ".json"), model)) continue;
+    files.insert(files.end(), {name + ".csv", name + ".json"});
+  }
+  if (files.size() == 1) return;
+  fs::path aside;
+  for (int n = 1; aside.empty() || fs::exists(fs::symlink_status(aside)); ++n) {
+    aside = output / fmt::format("earlier-{}", n);
+  }
+  std::error_code error;
+  fs::create_directory(aside, error);
+  for (const std::string& file : files) {
+    if (!error && fs::exists(output / file)) fs::rename(output / file, aside / file, error);
+  }
+  if (error) {
+    throw Error(fmt::format("cannot move another model's scores to {}: {}; choose another --output",
+                            aside.string(), error.message()));
+  }
+  log::info("moved the scores of another model or other settings to {}", aside.string());
+}
+
+void rename_earlier_clips(const TestSet& set, const fs::path& folder) {
+  if (set.lq != set.gt) return;  // The names have changed only where one folder holds both.
+  for (const ClipPair& clip : set.clips) {
+    if (!clip.problem.empty()) continue;
+    fs::path name = clip.reference.lexically_relative(set.gt);
+    if (!fs::is_directory(clip.reference)) name.replace_extension();
+    const fs::path earlier = folder / (name += ".mkv"), now = folder / (clip.name + ".mkv");
+    if (fs::exists(now) || media::stored_fingerprint(earlier).empty()) continue;
+    std::error_code error;  // If this fails, the clip is upscaled again.
+    fs::create_directories(now.parent_path(), error);
+    fs::rename(earlier, now, error);
+    fs::remove(earlier.parent_path(), error);  // This removes only an empty folder.
+  }
+}
+
+}  // namespace oasis::eval

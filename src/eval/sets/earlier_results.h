@@ -1,0 +1,21 @@
+#pragma once
+
+#include <filesystem>
+#include <vector>
+
+#include "eval/sets/model_evaluation.h"
+
+// Deals with what earlier commands have left in an output folder.
+namespace oasis::eval {
+
+/// Moves the scores of another model than `model` from `output` into a new subfolder earlier-N:
+/// SET.json and SET.csv of `sets` and of the sets in summary.csv, and summary.csv itself. Throws
+/// `oasis::Error` if a file cannot be moved.
+void set_other_results_aside(const std::filesystem::path& output,
+                             const std::vector<ListedSet>& sets, const jobs::ModelRecord& model);
+
+/// Releases up to 0.14.0 stored the output for a clip such as GT/calendar under that whole name.
+/// This gives such outputs in `folder` their present names, so that they are reused or replaced.
+void rename_earlier_clips(const TestSet& set, const std::filesystem::path& folder);
+
+}  // namespace oasis::eval
