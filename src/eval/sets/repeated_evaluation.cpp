@@ -13,6 +13,8 @@
 #include "eval/clip_evaluation.h"
 #include "eval/frame_stream.h"
 #include "eval/iqa/iqa_metrics.h"
+#include "eval/published.h"
+#include "eval/sets/earlier_results.h"
 #include "media/file_kind.h"
 #include "oasis/core/log.h"
 
@@ -130,6 +132,7 @@ RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions op
 std::int64_t RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
                                       const infer::MemoryBudget& budget) {
   options_.device = device;
+  options_.checked = job_.check_content ? CheckedClips::inputs : CheckedClips::none;
   job_.model.budget = budget;
   const SetUpscaler upscaler(std::move(model), job_.model, options_);
   std::int64_t disk = 0, metrics = 0;
@@ -137,6 +140,7 @@ std::int64_t RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model, c
     std::map<std::string, infer::MemoryPlan> largest;  // by layout
     for (const ClipPair& clip : set.clips) {
       const auto [plan, size, bytes] = upscaler.plan(clip);
+      check_input(clip, options_, size);
       auto& kept = largest.try_emplace(plan.layout, plan).first->second;
       if (plan.need.device > kept.need.device) kept = plan;
       disk += bytes;
@@ -181,6 +185,7 @@ std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::run(
       const auto delete_outputs = [&] {
         for (const ClipPair& clip : set.clips) delete_output(clip, folder);
       };
+      rename_earlier_clips(set, folder);
       // `upscale` refuses to replace a damaged clip, since it cannot tell who wrote that.
       delete_outputs();
       all[n].problem = problem_of(
@@ -213,6 +218,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet
                                                      const jobs::ModelRecord& model,
                                                      const ClipDone& clip_done) const {
   EvaluationOptions options = options_;
+  options.checked = CheckedClips::none;  // `plan` has checked the LQ clips.
   options.metrics.clear();
   for (const Metric& metric : set.metrics) options.metrics.push_back(metric.name);
   const auto [scored, code] = score_set(set, std::move(upscaled), model, options, clip_done);
@@ -244,7 +250,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet
   write_set_results(job_.output, scored);
   const auto paper = std::ranges::find(result.published, "OASIS", &PublishedRow::method);
   if (paper != result.published.end() && set.has_dove_layout &&
-      follows_published_protocol(result)) {
+      follows_published_protocol(result) && describe_other_clip_count(result).empty()) {
     scores.paper = paper->values;
   }
   return scores;

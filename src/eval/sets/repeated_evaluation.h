@@ -46,7 +46,7 @@ class RepeatedEvaluation {
 
   /// Fixes the memory by which `run` chooses tiles and chunks, and logs them for `model`, which is
   /// not run. Returns an upper bound on the bytes of the upscaled clips. Throws `oasis::Error`
-  /// (out_of_memory) if the clips cannot be upscaled within `budget`.
+  /// (out_of_memory) if the clips cannot be upscaled within `budget`, and as `check_input` does.
   std::int64_t plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
                     const infer::MemoryBudget& budget);
 

@@ -32,9 +32,10 @@ using EvaluatedSet = eval::RepeatedEvaluation::Set;
 /// Replaces the options of oasis-eval in an error message with the matching keys of a training
 /// configuration, such as `--metrics` with `evaluation.metrics`.
 std::string with_key_names(std::string message) {
-  for (const auto& [option, key] : {std::pair{"--(metrics|protocol|frames)", "evaluation.$1"},
-                                    {"--dataset", "evaluation.datasets"},
-                                    {"--no-check-content", "--set data.check_content=false"}}) {
+  for (const auto& [option, key] :
+       {std::pair{"--(metrics|protocol|frames)", "evaluation.$1"},
+        {"--dataset", "evaluation.datasets"},
+        {"--no-check-content|an explicit --align", "--set data.check_content=false"}}) {
     message = std::regex_replace(message, std::regex(option), key);
   }
   return message;
@@ -61,9 +62,12 @@ void log_scores(const EvaluatedSet& set, std::int64_t step,
                 const std::map<std::string, double>& means) {
   std::vector<std::string> full, brief;
   for (const eval::Metric& metric : set.metrics) {
-    const eval::MetricInfo& column = metric.columns.front();
+    // The paper reports DOVER without antialiasing.
+    const bool has_both = metric.columns.back().key == eval::kDoverNoAntialias;
+    const eval::MetricInfo& column = has_both ? metric.columns.back() : metric.columns.front();
     const std::string& key = column.key;
     if (!means.contains(key)) continue;
+    if (has_both) full.push_back(fmt::format("dover {:.{}f}", means.at("dover"), column.decimals));
     full.push_back(fmt::format("{} {:.{}f}", key, means.at(key), column.decimals));
     brief.push_back(fmt::format("{} {:.{}f}",
                                 key == "psnr_rgb" || key == "ssim_y" ? key.substr(0, 4) : key,

@@ -16,6 +16,10 @@ class EvaluationProgram : public SavedRuns {
         "--out run --set evaluation.datasets=UDM10 --set train.validate_every=1 " + options,
         status);
   }
+  /// Gives UDM10 the published number of clips.
+  void complete_set() const {
+    expect(0, "for n in $(seq 8); do for d in UDM10/*; do cp $d/a.mkv $d/$n.mkv; done; done");
+  }
   std::vector<std::int64_t> scored(const std::string& name = "UDM10/psnr_rgb") const {
     return testing::scored_steps(folder_ / "run", name);
   }
@@ -49,8 +53,9 @@ TEST_F(EvaluationProgram, WhatCannotBeScoredIsRefusedBeforeTheFirstStepAndByPlan
 
 TEST_F(EvaluationProgram, AScoreSelectsBestUntilItsFramesChange) {
   const std::string options = "--set train.best_metric=UDM10/ssim_y --json result.json ";
+  complete_set();
   const std::string log = evaluate(options);
-  EXPECT_THAT(log, ::testing::ContainsRegex("evaluating step 2: 2/2 clips[^\n]*\nstep 2: UDM10: "
+  EXPECT_THAT(log, ::testing::ContainsRegex("evaluating step 2: 10/10 clips[^\n]*\nstep 2: UDM10: "
                                             "psnr_rgb [0-9.]+, ssim_y 0.[0-9]+\n"));
   EXPECT_THAT(log, ::testing::Not(::testing::HasSubstr("upscaling")));
   const Curve curve = read_curves(folder_ / "run").at("evaluation/UDM10/ssim_y");
@@ -74,7 +79,23 @@ TEST_F(EvaluationProgram, AScoreSelectsBestUntilItsFramesChange) {
   EXPECT_THAT(read_file("run/report.html"), ::testing::Not(::testing::HasSubstr("\"paper\":")));
 }
 
+TEST_F(EvaluationProgram, PartOfAPublishedSetIsNotComparedWithThePaper) {
+  EXPECT_THAT(evaluate(""), ::testing::HasSubstr("not comparable: UDM10 has 10 clips"));
+  EXPECT_THAT(read_file("run/report.html"), ::testing::Not(::testing::HasSubstr("\"paper\":")));
+}
+
+TEST_F(EvaluationProgram, AMisalignedLqClipIsRefusedBeforeTheFirstStep) {
+  expect(
+      0,
+      "ffmpeg -v error -y -i UDM10/GT/a.mkv -vf crop=64:48,scale=16:12 -c:v ffv1 UDM10/LQ/a.mkv");
+  EXPECT_THAT(evaluate("", 3), ::testing::ContainsRegex(
+                                   "check_content=false: [^\n]*LQ/a.mkv [^\n]*fits the centre"));
+  evaluate("--set data.check_content=false");
+  EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2));
+}
+
 TEST_F(EvaluationProgram, AFinishedRunIsScoredOnceAndASetWithoutTruthByFewerMetrics) {
+  complete_set();
   train("--out run");
   expect(0, "mkdir real && cp -r UDM10/LQ real && cp -r run/model model");
   for (int repeat = 0; repeat < 2; ++repeat) {
