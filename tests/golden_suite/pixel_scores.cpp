@@ -39,6 +39,8 @@ void check_video(const Fixture& fixture) {
   std::vector<std::string> choices = {
       fmt::format("frames.border={}", config.value("crop_border", 0)),
       fmt::format("frames.centred={}", config.value("is_center", false))};
+  // These fixtures fit at the top left, so a centre crop must be forced, as --align does.
+  if (config.value("is_center", false)) choices.emplace_back("frames.align=crop");
   if (channel != "rgb") choices.push_back(fmt::format("{}.y={}", fixture.area(), channel));
   eval::EvaluationOptions options;
   options.protocol = eval::load_protocol("dove", choices);

@@ -179,8 +179,8 @@ def test_the_dit_is_found_among_other_modules_which_are_named() -> None:
         "flat.safetensors": '"pipe.lq_proj" (2)',
         "deep.pth": '"optimizer" (2)',
     }.items():
-        assert f"left out: {named}" in convert(f"from-{file}", file)
-        assert_close(weights(f"from-{file}/dit.safetensors"), dit, rtol=0, atol=0)
+        assert f"left out: {named}" in convert(f"from-{Path(file).stem}", file)
+        assert_close(weights(f"from-{Path(file).stem}/dit.safetensors"), dit, rtol=0, atol=0)
 
 
 def test_two_dits_are_refused_with_advice_that_works() -> None:

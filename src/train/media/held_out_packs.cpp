@@ -99,11 +99,10 @@ void hold_out_set(PackSources& sources, const std::vector<fs::path>& held, const
     if (twin != end) twins[&clip] = twin->second.path();
   }
   if (!namesakes.empty()) {
-    warn(
-        fmt::format("packed clips are named like those of {}, but their pack does not record their "
-                    "content: {}. "
-                    "If they are the same clips, pack the videos again with that key set",
-                    key, short_list(namesakes, 3)));
+    warn(fmt::format(
+        "packed clips are named like those of {}, but their pack does not record their content: "
+        "{}. If they are the same clips, pack the videos again with that key set",
+        key, short_list(namesakes, 3)));
   }
   if (!twins.empty() && twins.size() == sources.clips.size()) {
     warn(data::names_training_clips(key));

@@ -62,12 +62,11 @@ TEST_F(WrittenSettings, APackWarnsOfTheSettingsThatItOverrides) {
   succeeds(check + "--set degradation=copy.yaml --set data.validation=other --set train.steps=200");
   EXPECT_THAT(said(), Not(HasSubstr("warning")));
 
-  const std::string overridden = check +
-                                 "--set degradation=stage2 --set data.validation=clips --set "
-                                 "data.exclude=a --set train.steps=202";
+  const std::string overridden =
+      check + "--set degradation=stage2 --set data.validation=clips --set train.steps=202";
   succeeds(overridden);
-  for (const char* text : {"stage2 has no effect", "of data.validation, such as clips/a.mkv",
-                           "of data.exclude", "seen 101 times"}) {
+  for (const char* text :
+       {"stage2 has no effect", "data.validation names the training clips", "seen 101 times"}) {
     EXPECT_THAT(said(), HasSubstr(text));
   }
   succeeds("oasis-data pack p/two --config c.yaml --samples 1 --set degradation=bicubic && " +
@@ -75,7 +74,7 @@ TEST_F(WrittenSettings, APackWarnsOfTheSettingsThatItOverrides) {
   EXPECT_THAT(said(), Not(HasSubstr("has no effect"))) << "a mixed pack";
   succeeds("rm p/*/samples.json && " + overridden);
   EXPECT_THAT(said(), Not(HasSubstr("has no effect"))) << "an unrecorded pack";
-  EXPECT_THAT(said(), HasSubstr("of data.validation, such as a.mkv"));
+  EXPECT_THAT(said(), HasSubstr("named like those of data.validation"));
 }
 
 TEST_F(WrittenSettings, CopiesOfDegradationsAreFoundOrReportedAsUnused) {
