@@ -16,7 +16,6 @@
 #include "core/threads.h"
 #include "core/url.h"
 #include "model/family.h"
-#include "model/oasis/initialise_model.h"
 #include "oasis/core/device.h"
 #include "oasis/core/version.h"
 #ifdef OASIS_WITH_MEDIA
@@ -79,17 +78,13 @@ std::array<std::int64_t, 3> read_shares(const std::string& text) {
 
 void add_choice_options(CLI::App& command, bench::ModelChoice& choice) {
   choice.random = false;
-  auto* model = command.add_option(
+  command.add_option(
       "--model", choice.model,
       "Model name (see oasis-models list), model folder or weight file; with --random, one of " +
           fmt::format("{} (default: nano with random weights)",
                       fmt::join(model::new_models(), ", ")));
   command.add_flag("--random", choice.random,
                    "Use random weights, so that no model has to be installed");
-  command.add_option("--size", choice.model, "Equivalent to --random --model")
-      ->group("")
-      ->check(CLI::IsMember(model::model_sizes()))
-      ->excludes(model);
   command.add_option("--layers", choice.layers, "With --random: number of DiT blocks")
       ->check(CLI::PositiveNumber);
   command.add_option("--decoder", choice.decoder,
@@ -164,9 +159,6 @@ Measure add_attention_command(CLI::App& command, RunOptions& run) {
         options->window = std::make_from_tuple<nn::AttentionWindow>(window);
       },
       "Window size in tokens: frames, rows, columns, all odd (default 3 5 5)");
-  command.add_option("--batch", options->batch, "Batch size")
-      ->group("")
-      ->check(CLI::PositiveNumber);
   add_number(command, "--heads", options->heads, "Number of heads per attention pattern");
   add_number(command, "--head-dim", options->head_dim, "Channels per head");
   add_number(command, "--dense-seconds", options->dense_seconds,
@@ -212,35 +204,6 @@ Measure add_raft_command(CLI::App& command, RunOptions& run) {
   };
 }
 
-/// Parts of the loss that a step can be measured without; hidden.
-void add_loss_options(CLI::App& command, train::LossConfig& loss) {
-  command
-      .add_option_function<std::string>(
-          "--lpips",
-          [&loss](const std::string& net) {
-            loss.lpips = net == "alex" ? losses::LpipsNet::alex : losses::LpipsNet::vgg;
-            if (net == "off") loss.lpips.reset();
-          },
-          "vgg (default), alex or off")
-      ->group("")
-      ->check(CLI::IsMember({"vgg", "alex", "off"}));
-  command
-      .add_option_function<std::string>(
-          "--flow",
-          [&loss](const std::string& flow) {
-            if (flow == "raft") return;
-            loss.flow = train::FlowKind::off;
-            loss.warp = 0;
-          },
-          "Optical flow for the warp loss: raft (default) or off")
-      ->group("")
-      ->check(CLI::IsMember({"raft", "off"}));
-  command
-      .add_flag_callback(
-          "--no-latent", [&loss] { loss.latent = 0; }, "Omit the latent loss (eq. 8)")
-      ->group("");
-}
-
 Measure add_train_step_command(CLI::App& command, RunOptions& run) {
   auto options = std::make_shared<bench::TrainStepBench>();
   train::TrainConfig& config = options->config;
@@ -255,18 +218,15 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
   add_number(command, "--micro", config.micro_batch, "Micro-batch size: samples per forward pass");
   command.add_option("--recompute", config.recompute, "Gradient checkpointing (default auto)")
       ->transform(CLI::CheckedTransformer(train::recompute_names()));
-  add_loss_options(command, config.loss);
-  command
-      .add_flag_callback(
-          "--latent-only",
-          [&loss = config.loss] {
-            loss.pixel = train::PixelLoss::off;
-            loss.lpips.reset();
-            loss.flow = train::FlowKind::off;
-            loss.warp = 0;
-          },
-          "A step of fast-stage1.yaml: only the latent loss, so the decoder does not run")
-      ->excludes("--lpips");
+  command.add_flag_callback(
+      "--latent-only",
+      [&loss = config.loss] {
+        loss.pixel = train::PixelLoss::off;
+        loss.lpips.reset();
+        loss.flow = train::FlowKind::off;
+        loss.warp = 0;
+      },
+      "A step of fast-stage1.yaml: only the latent loss, so the decoder does not run");
   auto plan = std::make_shared<bool>(false);
   command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit");
   add_count_option(command, options->count);
@@ -279,23 +239,6 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
 }
 
 #ifdef OASIS_WITH_MEDIA
-/// Hidden; a size that is given too wins over --whole.
-void add_draw_options(CLI::App& command, bench::DegradeBench& options) {
-  command.add_option("--seed", options.seed, "Random seed")->group("");
-  command
-      .add_flag_callback(
-          "--whole",
-          [&options] {
-            std::tie(options.frames, options.width, options.height) = std::tuple(27, 960, 480);
-          },
-          "27 frames of 960x480, before cropping")
-      ->group("");
-  const auto tell = [](int draws) {
-    if (draws > 0) log::warn("--plain-draws: the plain operators have been removed");
-  };
-  command.add_option_function<int>("--plain-draws", tell, "Obsolete; has no effect")->group("");
-}
-
 Measure add_degrade_command(CLI::App& command, RunOptions&) {
   auto options = std::make_shared<bench::DegradeBench>();
   auto* config =
@@ -306,7 +249,6 @@ Measure add_degrade_command(CLI::App& command, RunOptions&) {
       ->excludes(config)
       ->capture_default_str();
   command.add_option("--input", options->input, "Video to take the clip from");
-  add_draw_options(command, *options);
   add_number(command, "--draws", options->draws, "Number of clips to degrade");
   add_number(command, "--frames", options->frames, "Number of frames in the HQ clip");
   add_number(command, "--width", options->width, "HQ width");
@@ -376,7 +318,6 @@ int run(int argc, char** argv) {
   add("degrade", "Time each operator of the degradation pipeline", &add_degrade_command);
   add("samples", "Measure the CPU time of whole training samples", &add_samples_command);
   add("video", "Measure the CPU time of each stage of upscaling a video", &add_film_command);
-  app.get_subcommand("video")->alias("film");
 #endif
   if (!parse_command_line(app, "oasis-bench", argc, argv)) return 0;
   install_interrupt_handlers();

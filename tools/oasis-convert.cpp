@@ -382,12 +382,7 @@ int run(int argc, char** argv) {
   check->add_flag("--update", update,
                   "First update model.yaml with the hashes of the current files");
   add_json_option(*check, json, "Result");
-  auto* verified = check->add_option("DIR", source, "Model folder (required)");
-  check->callback([&] {
-    if (verified->count() > 0) return;
-    if (json.empty()) throw CLI::RequiredError("DIR");
-    source = std::exchange(json, "");  // "verify --json DIR": the only path is the model folder
-  });
+  check->add_option("DIR", source, "Model folder")->required();
   if (!parse_command_line(app, "oasis-convert", argc, argv)) return 0;
   set_threads(thread_count(threads));
 

@@ -81,7 +81,7 @@ void measure_kind(const AttentionBench& options, const Machine& machine, const s
   Inputs in = all;
   double share = 1;
   if (kind != "window") {
-    const std::int64_t frames = options.batch * (kind == "intra" ? options.grid.frames : 1);
+    const std::int64_t frames = kind == "intra" ? options.grid.frames : 1;
     const Inputs whole = all.changed([&](const at::Tensor& x) {
       return x.view({frames, x.size(0) * x.size(1) / frames, x.size(2), x.size(3)});
     });
@@ -93,7 +93,7 @@ void measure_kind(const AttentionBench& options, const Machine& machine, const s
     }
   }
   const double flops = share * 4 * nn::resolve_pattern(kind, options.window).pairs(options.grid) *
-                       static_cast<double>(options.batch * options.head_dim * options.heads);
+                       static_cast<double>(options.head_dim * options.heads);
   measure_passes(options, machine, kind, attend, in, flops, share, rows);
   if (!options.libtorch || kind != "global") return;
   const Attend by_libtorch = [](const Inputs& x) {
@@ -118,7 +118,7 @@ void measure_masked(const AttentionBench& options, const Machine& machine, const
   const double cpu_seconds = user_cpu_seconds() - start;
   // Only now, since counting the pairs may build the block mask.
   const double flops = 4 * pattern.pairs(options.grid) *
-                       static_cast<double>(options.batch * options.head_dim * options.heads);
+                       static_cast<double>(options.head_dim * options.heads);
   Json row = timed_row(name + ", first call", {seconds}, flops);
   row["share_of_queries"] = 1.0;
   row["user_cpu_seconds"] = cpu_seconds;
@@ -134,7 +134,7 @@ Json measure_attention(const AttentionBench& options, const Machine& machine) {
   for (const std::string& definition : options.definitions) nn::find_pattern(definition);
   torch::manual_seed(0);
   const auto random = [&] {
-    return at::randn({options.batch, options.grid.count(), options.heads, options.head_dim},
+    return at::randn({1, options.grid.count(), options.heads, options.head_dim},
                      at::TensorOptions().device(machine.device).dtype(machine.precision));
   };
   const Inputs inputs{random(), random(), random(), random()};
@@ -159,7 +159,6 @@ Json measure_attention(const AttentionBench& options, const Machine& machine) {
   const auto& [frames, height, width] = options.grid;
   report["grid"] = {frames, height, width};
   report["window"] = {options.window.frames, options.window.rows, options.window.cols};
-  report["batch"] = options.batch;
   report["heads"] = options.heads;
   report["head_dim"] = options.head_dim;
   if (!computed.empty()) report["computed_pairs_fraction"] = computed;

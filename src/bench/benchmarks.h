@@ -51,7 +51,6 @@ Json measure_model(const ModelBench& options, const Machine& machine);
 struct AttentionBench {
   TokenGrid grid{9, 45, 80};  ///< 33 frames of 720p at the output
   nn::AttentionWindow window;
-  std::int64_t batch = 1;   ///< clips
   std::int64_t heads = 12;  ///< of one kind
   std::int64_t head_dim = 128;
   /// For the calls of a dense kind: where all queries would take longer, the first ones are timed
@@ -110,7 +109,6 @@ struct DegradeBench {
   int frames = 17;  ///< of the HQ clip
   int width = 640, height = 320;
   int threads = 1;  ///< clips at a time, each on one thread
-  std::uint64_t seed = 1;
 };
 
 /// The degradation pipeline, operator by operator.

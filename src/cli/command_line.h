@@ -72,7 +72,7 @@ inline void set_help(CLI::App& app) {
 /// selected subcommand.
 inline void check_report_options(const CLI::App& app) {
   const auto is_report = [](const CLI::Option* option) {
-    return std::ranges::any_of(std::array{"json", "csv", "html", "markdown"},
+    return std::ranges::any_of(std::array{"json", "csv", "html"},
                                [&](const char* name) { return option->check_lname(name); });
   };
   for (const CLI::Option* report : app.get_options(is_report)) {

@@ -106,12 +106,7 @@ struct JsonOutput {
   bool prints_text() const { return !wanted || !file.empty(); }
 };
 
-/// For commands whose `--json` was released as a flag: `--json=true` and `--json=false` keep their
-/// meaning, and any other `value` is the file.
 inline JsonOutput json_output(const CLI::App& app, const std::string& value) {
-  const std::string word = CLI::detail::to_lower(value);
-  if (word == "false" || word == "off" || word == "no" || word == "0") return {};
-  if (word == "true" || word == "on" || word == "yes" || word == "1") return {true, ""};
   return {app.count("--json") > 0, value};
 }
 

@@ -5,13 +5,8 @@
 #include <sstream>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace oasis::cli {
-
-/// The group of options that have moved to another program. The help omits them, but they still
-/// work, and error messages name them.
-inline constexpr const char* kMoved = "Moved";
 
 /// Formats `--help`: options in groups, each with its value type and description, in lines of at
 /// most 80 characters.
@@ -50,12 +45,6 @@ class HelpFormat : public CLI::Formatter {
     }
     if (option->get_required() && !is_positional) text += " (required)";
     return in_columns("  " + name, text);
-  }
-
-  std::string make_group(std::string group, bool is_positional,
-                         std::vector<const CLI::Option*> options) const override {
-    if (group == kMoved) return "";
-    return Formatter::make_group(std::move(group), is_positional, std::move(options));
   }
 
   std::string make_subcommand(const CLI::App* command) const override {

@@ -28,14 +28,6 @@ double pause_after(double elapsed) {
   return format == ProgressFormat::text ? std::clamp(share * elapsed, shortest, longest) : shortest;
 }
 
-/// The name of a task or unit in `--progress json`, which stays as it was released.
-std::string_view json_progress_name(std::string_view label) {
-  if (label == "detecting scene cuts") return "looking for scene cuts";
-  if (label == "selecting patches") return "looking for places";
-  if (label == "running the teacher") return "teaching";
-  return label == "patches" ? "places" : label;
-}
-
 /// Returns the terminal's width, or 0 if progress has no row.
 std::size_t row_width() {
   return format == ProgressFormat::text ? terminal::width(terminal::Stream::err) : 0;
@@ -192,7 +184,7 @@ std::string Progress::line_for_programs(double done) const {
                        row(done).whole());
   }
   return fmt::format(R"({{"progress":{:?},"unit":"{}","done":{:.1f},"total":{},"seconds":{:.1f}}})",
-                     json_progress_name(what_), json_progress_name(unit_), done,
+                     what_, unit_, done,
                      total_ > 0 ? std::max(total_, done_) : total_, elapsed);
 }
 

@@ -23,9 +23,7 @@ std::vector<std::size_t> column_widths(const std::vector<Cells>& rows, const Tab
   for (const Cells& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
     for (std::size_t i = 0; i < row.size(); ++i) {
-      // Scripts may rely on the layout in a pipe, which reserves a column for each byte.
-      const std::size_t cell = layout.width == 0 ? row[i].size() : terminal::columns(row[i]);
-      widths[i] = std::max(widths[i], cell + (i == 0 ? 0 : layout.gap));
+      widths[i] = std::max(widths[i], terminal::columns(row[i]) + (i == 0 ? 0 : layout.gap));
     }
   }
   return widths;

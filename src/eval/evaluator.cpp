@@ -254,9 +254,6 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   if (lacks_weights && options.requires_weights) {
     evaluation.failure = more_severe(evaluation.failure, ExitCode::failed);
   }
-  // Columns keep the positions that they have in the CSV files of earlier releases.
-  std::ranges::stable_partition(result.metrics,
-                                [](const auto& column) { return column.key != kDoverNoAntialias; });
   for (const std::string& name : weights.unverified()) {
     result.deviations.push_back(name + " is not the published weight file");
   }

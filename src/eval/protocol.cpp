@@ -74,12 +74,7 @@ Protocol read_protocol(const std::filesystem::path& file,
   });
   read_part(root, "dover", [&](const ConfigNode& dover) {
     protocol.dover_antialias = dover.boolean("antialias");
-    // A file and its overrides may use both the key and its released name.
-    const auto centre = [&](const char* key) {
-      return dover.choice<bool>(key, {{"drawn", false}, {"centre", true}});
-    };
-    if (dover.has("places")) protocol.dover_centre = centre("places");
-    if (dover.has("sampling") || !dover.has("places")) protocol.dover_centre |= centre("sampling");
+    protocol.dover_centre = dover.choice<bool>("sampling", {{"drawn", false}, {"centre", true}});
     protocol.dover_seed = at_least(dover, "seed", 0);
     protocol.dover_repeats = at_least(dover, "repeats", 1);
   });

@@ -37,7 +37,7 @@ struct RunComposition {
 struct TrainingState {
   std::int64_t step = 0;     ///< optimizer steps done or skipped
   std::int64_t skipped = 0;  ///< the steps that were skipped for a non-finite gradient
-  double best_score = -1e9;  ///< the best validation score so far (`ValidationResult::score`)
+  double best_score = -1e9;  ///< read only by `derive_validation`, and not written
   /// The best median training PSNR gain over bicubic so far, in dB. `RunHealth` uses it to detect
   /// divergence.
   double best_gain = -1e9;
@@ -49,7 +49,7 @@ struct TrainingState {
   std::string layout = "auto";     ///< the folder layout of the run's dataset
   /// The version of the rules by which the run reads its dataset; see `data::Reading`.
   int reading = 1;
-  std::string best_metric = "psnr";  ///< the metric that `best_score` measures
+  std::string best_metric = "psnr";  ///< the metric that selects `best/`
   RunOrigin origin = {};
   /// How upscaled outputs identify this checkpoint: by its stored checksums if true, otherwise by
   /// the hashes of the model files rebuilt from it. False for checkpoints of releases up to 0.3.0,

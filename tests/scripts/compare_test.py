@@ -29,15 +29,6 @@ class Compare(unittest.TestCase):
     def test_a_missing_peer_is_named_with_its_packages(self) -> None:
         self.assertIn("pip install spandrel openvino onnx", error_without_peers("compare", "openvino"))
 
-    def test_earlier_names_take_their_arguments(self) -> None:
-        for command, expected in {
-            "compare_pytorch --threads 3 dit --grid 1 2 3 --layers 2 --block 64 --bench b": "dit: fp32, threads: 3",
-            "compare_spandrel --width 32 --height 32": "spandrel: fp32",
-            "compare_training --bin b --videos v --size 64 --frames 5 --steps 3": "training: fp32, threads: 1",
-            "time_diffusers cuda out.json": "diffusers: bf16",
-        }.items():
-            self.assertIn(expected, error_without_peers(*command.split()))
-
     def test_options_that_would_mislead_are_refused(self) -> None:
         self.assertIn("needs --precision fp32", error_without_peers("compare", "training", "--precision=bf16"))
         for option in ("--precision=bf16", "--height=64"):

@@ -66,8 +66,7 @@ Json measure_degradation(const DegradeBench& options) {
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     for (std::size_t draw = next++; draw < draws && pending_signal() == 0; draw = next++) {
-      const degrade::SampleKey sample{options.seed, static_cast<std::uint32_t>(options.stage),
-                                      draw};
+      const degrade::SampleKey sample{/*seed=*/1, static_cast<std::uint32_t>(options.stage), draw};
       clips[draw] = time_once(c10::kCPU, [&] {
         pipeline.run(hq, pipeline.plan(sample, options.frames), &operators[draw]);
       });

@@ -13,7 +13,6 @@
 #include "core/memory.h"
 #include "core/terminal.h"
 #include "core/threads.h"
-#include "eval/bars.h"
 #include "eval/comparison.h"
 #include "eval/metric_failure.h"
 #include "eval/published.h"
@@ -110,18 +109,6 @@ ExitCode evaluate_sets(const EvalOptions& options) {
   return eval::more_severe(code, code_of_clips(clips, failed));
 }
 
-void judge(const EvalOptions& options) {
-  if (options.compare.empty()) {
-    throw Error(ExitCode::usage, "--bars: give --compare BASE METHOD..., folders SET/*.json");
-  }
-  const std::vector<fs::path> methods(options.compare.begin() + 1, options.compare.end());
-  const auto report = eval::judge_bars(options.bars, options.compare.front(), methods);
-  if (options.json && options.json_file.empty()) fmt::print("{}", report.json);
-  if (!options.json_file.empty()) write_file(options.json_file, report.json);
-  if (!options.markdown.empty()) write_file(options.markdown, report.text);
-  if (options.prints_tables()) fmt::print("{}", report.text);
-}
-
 std::vector<eval::PublishedRow> requested_rows(const EvalOptions& options) {
   if (options.published.empty()) return {};
   return eval::published_rows(eval::configs_folder("published"), options.published);
@@ -185,9 +172,7 @@ ExitCode run_eval_mode(EvalMode mode, const EvalOptions& options) {
   set_threads(thread_count(options.evaluation.threads));
   if (mode == EvalMode::test_sets) return evaluate_sets(options);
   if (mode == EvalMode::clips) return evaluate_clips(options);
-  if (mode == EvalMode::comparison) return compare_methods(options);
-  judge(options);
-  return ExitCode::done;
+  return compare_methods(options);
 }
 
 }  // namespace oasis::cli

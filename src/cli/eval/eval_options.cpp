@@ -131,18 +131,11 @@ void add_clip_options(CLI::App& app, EvalOptions& options, EvalArguments& given)
          "Compare methods with the first one; each is a results file (.json) or clips to score")
       ->expected(2, 100)
       ->option_text("PATH PATH...");
-  // These options serve the development of oasis-tiny. They work, but are hidden from the help.
-  auto* bars = app.add_option("--bars", options.bars,
-                              "Check the results against the thresholds in this file")
-                   ->group("");
-  app.add_option("--markdown", options.markdown, "Write the --bars report to this file")
-      ->group("")
-      ->needs(bars);
   app.add_option("--frames", given.frames,
                  "Score only frames A (inclusive) to B (exclusive), counted from 0")
       ->option_text("A:B");
   add_model_options(app, options.sets, given.color_fix, given.decoder_conv);
-  app.get_option("--model")->excludes("--reference", "REFERENCE", "--input", "--compare", "--bars");
+  app.get_option("--model")->excludes("--reference", "REFERENCE", "--input", "--compare");
   for (const char* clips : {"--reference", "REFERENCE", "--input", "--dataset"}) {
     app.get_option(clips)->transform(resolve_sample);
   }
@@ -241,7 +234,6 @@ EvalMode select_mode(const EvalOptions& options) {
                 "pass either --output or --compare, or run oasis-eval OUTPUT REFERENCE; see "
                 "oasis-eval --help");
   }
-  if (!options.bars.empty()) return EvalMode::bars;
   return options.compare.empty() ? EvalMode::clips : EvalMode::comparison;
 }
 
@@ -278,7 +270,7 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
                        ? jobs::default_precision(options.sets.model.name, {}, evaluation.device)
                        : precision_from(given.precision, evaluation.device),
       .direct_convolution = given.decoder_conv == "direct"};
-  if (given.metrics.empty() && options.bars.empty() && !options.output.empty()) {
+  if (given.metrics.empty() && !options.output.empty()) {
     log::info("protocol {}; default metrics: {}", given.protocol,
               fmt::join(evaluation.metrics, ", "));
   }

@@ -10,7 +10,7 @@
 namespace oasis::cli {
 
 /// What a command line asks for. After `--help`, there is `nothing` left to do.
-enum class EvalMode { nothing, download, clips, comparison, bars, test_sets };
+enum class EvalMode { nothing, download, clips, comparison, test_sets };
 
 struct EvalOptions {
   eval::EvaluationOptions evaluation;
@@ -23,9 +23,6 @@ struct EvalOptions {
   bool json = false;
   std::string json_file;  ///< empty: standard output
   std::filesystem::path csv, html;
-  /// The file of thresholds (`--bars`) that the result folders in `compare` are checked against,
-  /// and the file for the report of that check.
-  std::filesystem::path bars, markdown;
   bool fresh = false;  ///< Ignore the cached results of earlier runs.
   bool download = false, default_metrics = false;
 

@@ -45,7 +45,6 @@ void Validator::restore(TrainingState& state) {
 TrainingState Validator::recorded_in(TrainingState state) const {
   state.validation = record_;
   state.best_metric = config_.best.name();
-  if (const auto best = read_score(best_)) state.best_score = best->merit(metric_);
   return state;
 }
 

@@ -165,11 +165,8 @@ TEST_F(WrittenSettings, AResumedRunNoticesAnEditedFile) {
     succeeds(train + "--set train.steps=" + std::to_string(steps) + more);
     return said().find("has changed since step") != std::string::npos;
   };
-  const std::string as_released = R"(sed -i '/^ "degradation":/d' run/checkpoints/*/state.json)";
   EXPECT_FALSE(notices(1));
-  succeeds(as_released);
   EXPECT_FALSE(notices(2));
-  succeeds(as_released);
   lower_jpeg_quality();
   EXPECT_TRUE(notices(3));
   EXPECT_FALSE(notices(4));
