@@ -82,17 +82,6 @@ function(oasis_library name)
   endif()
 endfunction()
 
-# oasis_library_name(flashvsr model): other programs may link oasis::flashvsr, which is a part of `model` now.
-function(oasis_library_name old new)
-  add_library(oasis_${old} INTERFACE)
-  target_link_libraries(oasis_${old} INTERFACE oasis_${new})
-  set_target_properties(oasis_${old} PROPERTIES EXPORT_NAME ${old})
-  add_library(oasis::${old} ALIAS oasis_${old})
-  if(PROJECT_IS_TOP_LEVEL)
-    install(TARGETS oasis_${old} EXPORT oasis)
-  endif()
-endfunction()
-
 # Puts page.html of a folder of src/, with the style sheet and script that it names in it, into page_text.h.
 function(oasis_embed_page folder)
   foreach(kind html css js)
@@ -182,16 +171,19 @@ function(oasis_released_program name)
   target_compile_options(${name} PRIVATE -O0 $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>) # see CompilerFlags.cmake
 endfunction()
 
-# oasis_test(nn) builds tests/nn/*_test.cpp into nn_test. TENSORS gives it the precompiled LibTorch; the other options
-# are those of oasis_gtest.
+# oasis_test(nn) builds tests/nn/*_test.cpp into nn_test. TENSORS gives it the precompiled LibTorch, and LIBRARY names
+# the library under test if that is not the folder's. The other options are those of oasis_gtest.
 function(oasis_test folder)
-  cmake_parse_arguments(arg "TENSORS" "" "" ${ARGN})
+  cmake_parse_arguments(arg "TENSORS" "LIBRARY" "" ${ARGN})
+  if(NOT arg_LIBRARY)
+    set(arg_LIBRARY ${folder})
+  endif()
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*_test.cpp)
   if(NOT sources)
     return()
   endif()
   add_executable(${folder}_test ${sources})
-  target_link_libraries(${folder}_test PRIVATE oasis_${folder} nlohmann_json::nlohmann_json oasis_test_support)
+  target_link_libraries(${folder}_test PRIVATE oasis_${arg_LIBRARY} nlohmann_json::nlohmann_json oasis_test_support)
   if(arg_TENSORS)
     target_precompile_headers(${folder}_test REUSE_FROM oasis_test_precompiled)
   endif()

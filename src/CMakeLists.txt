@@ -36,7 +36,6 @@ oasis_library(flow TENSORS GLUE DEPS oasis_frame_ops oasis_nn oasis_checkpoint o
 oasis_library(model TENSORS DEPS oasis_flow oasis_frame_ops oasis_nn oasis_checkpoint oasis_config oasis_core
               GLUE EXCEPT decoders/packed_rescaler decoders/warp_features flashvsr/network/block_attention flashvsr/noise
               flashvsr/pillow_bicubic wan/vae_norm)
-oasis_library_name(flashvsr model)
 oasis_library(trainable TENSORS GLUE DEPS oasis_model oasis_checkpoint oasis_config oasis_core)
 oasis_library(catalogue TENSORS GLUE DEPS oasis_trainable oasis_model oasis_checkpoint oasis_config oasis_core PRIVATE_DEPS CURL::libcurl)
 oasis_library(losses TENSORS DEPS oasis_flow oasis_nn oasis_checkpoint oasis_core GLUE EXCEPT feature_distance)
@@ -109,7 +108,6 @@ if(OASIS_WITH_CUDA AND nccl_headers)
 endif()
 if(OASIS_WITH_MEDIA)
   oasis_library(distill TENSORS GLUE DEPS oasis_jobs oasis_train oasis_infer oasis_core)
-  oasis_library_name(teach distill)
 endif()
 set(bench_deps oasis_train oasis_model oasis_nn)
 if(OASIS_WITH_MEDIA)

@@ -144,22 +144,10 @@ void set_tf32_for(const std::string& name) {
   at::globalContext().setAllowTF32CuBLAS(false);
 }
 
-c10::ScalarType parse_precision(const std::string& name, c10::Device device) {
-  const c10::ScalarType precision = precision_from(name, device);
-  set_tf32_for(name);
-  return precision;
-}
-
 std::string precision_name(c10::ScalarType type) {
   if (type == c10::kBFloat16) return "bf16";
   if (type == c10::kHalf) return "fp16";
   return "fp32";
-}
-
-std::int64_t device_memory(c10::Device device) {
-  if (const auto gpu = try_gpu_properties(device)) return gpu->bytes;
-  if (!device.is_cpu()) throw Error(fmt::format("the memory of '{}' is not known", device.str()));
-  return static_cast<std::int64_t>(sysconf(_SC_PHYS_PAGES)) * sysconf(_SC_PAGESIZE);
 }
 
 void set_threads(int threads) {

@@ -7,8 +7,8 @@
 
 namespace oasis {
 
-/// Like `parse_precision`, but leaves the TF32 setting unchanged. The project's own code uses only
-/// this function, since a name may also be the precision of stored weights.
+/// Parses "fp32", "bf16" or "fp16". An empty name gives bf16 on GPUs and CPUs that support it, and
+/// otherwise fp32. Throws `oasis::Error` (usage).
 c10::ScalarType precision_from(const std::string& name, c10::Device device);
 
 /// Turns TF32 off for the whole process if `name` is "fp32". An entry point calls this with the

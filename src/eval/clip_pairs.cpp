@@ -80,6 +80,11 @@ void drop_loose_images(data::FoundClips& side, const data::FoundClips& other) {
   });
 }
 
+struct ClipPath {
+  std::string name;
+  fs::path path;
+};
+
 std::vector<ClipPath> in_natural_order(const data::FoundClips& found) {
   std::vector<ClipPath> clips;
   clips.reserve(found.clips.size());
@@ -107,13 +112,6 @@ PathsByName by_name(const std::vector<ClipPath>& clips, std::map<std::string, st
 }
 
 }  // namespace
-
-std::vector<ClipPath> list_clips(const fs::path& path) {
-  data::FoundClips found = find_clips(path);
-  data::split_photo_folders({&found}, data::Layout::automatic, /*single_frames=*/true);
-  drop_loose_images(found, {});
-  return in_natural_order(found);
-}
 
 std::vector<ClipPair> pair_clips(const fs::path& output, const fs::path& reference,
                                  const fs::path& input) {

@@ -31,7 +31,7 @@ constexpr NoiseLimit kPixel{2.5 / 255, 8, 24.0 / 255};
 // The limit for the change of 3x3 means, as their root mean square over a cell.
 constexpr NoiseLimit kMoved{0.5 / 255, 1, 1.5 / 255};
 
-Span grown(const Span& span, std::int64_t margin, std::int64_t size) {
+model::Span grown(const model::Span& span, std::int64_t margin, std::int64_t size) {
   const std::int64_t first = std::max<std::int64_t>(0, span.first - margin);
   return {first, std::min(size, span.first + span.count + margin) - first};
 }

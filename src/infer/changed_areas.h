@@ -5,13 +5,14 @@
 #include <cstdint>
 #include <vector>
 
-#include "oasis/infer/tile_plan.h"
+#include "oasis/infer/scene_model.h"
+
 
 namespace oasis::infer {
 
 /// A rectangle of a frame.
 struct Area {
-  Span rows, cols;
+  model::Span rows, cols;
 
   std::int64_t pixels() const { return rows.count * cols.count; }
   /// A view of this area in an image `[..., h, w]` that is `scale` times as large as the frame.

@@ -22,7 +22,7 @@ namespace oasis::infer {
 namespace {
 
 /// One tile of frames `[3, h, w]` as `[1, 3, F, rows, cols]` in [-1, 1], padded beyond their edges.
-at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const Span& rows, const Span& cols,
+at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const model::Span& rows, const model::Span& cols,
                     bool reflects) {
   const std::int64_t height = std::min(rows.count, frames.front().size(1) - rows.first);
   const std::int64_t width = std::min(cols.count, frames.front().size(2) - cols.first);
@@ -42,7 +42,7 @@ at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const Span& rows, con
 }
 
 /// The part of a latent `[..., h, w]` that a tile of the source covers.
-at::Tensor latent_tile(const at::Tensor& latent, const Span& rows, const Span& cols) {
+at::Tensor latent_tile(const at::Tensor& latent, const model::Span& rows, const model::Span& cols) {
   constexpr std::int64_t stride = model::LatentModel::kStride;
   return latent.narrow(-2, rows.first / stride, rows.count / stride)
       .narrow(-1, cols.first / stride, cols.count / stride);
@@ -72,7 +72,7 @@ ClipUpscaler::ClipUpscaler(model::ClipModel& model, const Tiling& tiling)
 void ClipUpscaler::lay_out(Size frame, c10::Device home) {
   if (frame == layout_.tiles.frame && home == layout_.device) return;
   const model::ClipRules rules = model_.rules();
-  TilePlan tiles = model::tiles_for(rules, frame, tiling_.tile, tiling_.overlap);
+  model::TilePlan tiles = model::tiles_for(rules, frame, tiling_.tile, tiling_.overlap);
   if (tiling_.shrinks) tiles = model::with_least_tiles(rules, tiles, tiling_.overlap);
   std::vector<at::Tensor> weights;
   if (tiles.count() > 1) weights = model::tile_weights(tiles, home, rules.scale);
@@ -82,15 +82,15 @@ void ClipUpscaler::lay_out(Size frame, c10::Device home) {
 at::Tensor ClipUpscaler::whole_latent(const std::vector<at::Tensor>& frames) {
   constexpr std::int64_t stride = model::LatentModel::kStride;
   const model::ClipRules rules = model_.rules();
-  const TilePlan tiles =
+  const model::TilePlan tiles =
       model::tiles_for(rules, layout_.tiles.frame, tiling_.dit_tile, tiling_.dit_overlap);
   const std::vector<at::Tensor> weights = model::tile_weights(tiles, device(), 1);
   dit_tiles_ = tiles.count();
   auto weight = weights.begin();
   at::Tensor whole;
   WorkStage stage("tile", tiles.count());
-  for (const Span& rows : tiles.rows) {
-    for (const Span& cols : tiles.cols) {
+  for (const model::Span& rows : tiles.rows) {
+    for (const model::Span& cols : tiles.cols) {
       stage.next();
       throw_if_interrupted();
       at::Tensor part = stages_->latent_of(cut_tile(frames, rows, cols, rules.reflects));
@@ -118,24 +118,18 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
   const model::ClipRules rules = model_.rules();
   const bool checks = device().is_cpu() && rules.frames_alone && !rules.per_pixel_local;
   const at::Tensor latent = tiling_.dit_tile == Size{} ? at::Tensor() : whole_latent(frames);
-  const auto upscaled = [&](const Span& rows, const Span& cols) {
+  const auto upscaled = [&](const model::Span& rows, const model::Span& cols) {
     const at::Tensor lq = cut_tile(frames, rows, cols, rules.reflects);
     if (!latent.defined()) return model_.upscale(lq);
     return stages_->decode(latent_tile(latent, rows, cols).contiguous(), lq);
   };
   ClipResult result(layout_, tiling_.on_host);
   WorkStage stage("tile", layout_.tiles.count());
-  for (const Span& rows : layout_.tiles.rows) {
-    for (const Span& cols : layout_.tiles.cols) {
+  for (const model::Span& rows : layout_.tiles.rows) {
+    for (const model::Span& cols : layout_.tiles.cols) {
       stage.next();
       throw_if_interrupted();
       const at::Tensor tile = upscaled(rows, cols);
-      // After a recovery within a frame, its first tiles are still damaged.
-      const bool first =
-          &rows == &layout_.tiles.rows.front() && &cols == &layout_.tiles.cols.front();
-      if (first && model_.has_recovered() && !std::exchange(recovered_, true)) {
-        result.set_follows_damage();
-      }
       if (checks) require_finite_output(tile.sum().item<float>());
       // In place: nobody else holds the tile, which may be large.
       at::Tensor wanted = tile.detach().squeeze(0).narrow(1, 0, count);

@@ -59,7 +59,6 @@ class ClipUpscaler {
   ClipResult::Layout layout_;  ///< of the last clip
   std::int64_t dit_tiles_ = 0;  ///< of the last clip, with `Tiling::dit_tile`
   std::int64_t clips_ = 0;
-  bool recovered_ = false;
 };
 
 }  // namespace oasis::infer

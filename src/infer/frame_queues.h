@@ -3,7 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "oasis/infer/tile_plan.h"
+#include "oasis/infer/scene_model.h"
+
 
 /// The sizes of the queues of `upscale_frames`, which the memory planner counts.
 namespace oasis::infer {

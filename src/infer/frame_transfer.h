@@ -9,7 +9,7 @@
 
 #include "infer/stream_handover.h"
 #include "media/native_frames.h"
-#include "oasis/infer/tile_plan.h"
+#include "oasis/infer/scene_model.h"
 
 /// How frames get from the reader's thread to the model's device, and from there to the writer's.
 ///

@@ -30,16 +30,16 @@ ImageBands::ImageBands(SceneModel& model, const model::ClipRules& rules, at::Ten
   const std::int64_t overlap = std::max(kOverlap, rules.tile_overlap);
   const std::int64_t most = std::max(kLeastRows, kBandPixels / image_.size(2)) - overlap;
   const std::int64_t count = std::max<std::int64_t>(1, (height - overlap + most - 1) / most);
-  bands_ = plan_axis(height, (height + (count - 1) * overlap + count - 1) / count, overlap, 1);
-  std::vector<Span> enlarged;
+  bands_ = model::plan_axis(height, (height + (count - 1) * overlap + count - 1) / count, overlap, 1);
+  std::vector<model::Span> enlarged;
   enlarged.reserve(bands_.size());
   // A per-frame network that unshuffles pixels must see them in the same phase in every band.
   const std::int64_t step = rules.frames_alone ? rules.size_step : 1;
-  for (Span& band : bands_) {
+  for (model::Span& band : bands_) {
     band = {band.first / step * step, band.count + band.first % step};
     enlarged.push_back({scale_ * band.first, scale_ * band.count});
   }
-  weights_ = blend_weights(enlarged, scale_ * height);
+  weights_ = model::blend_weights(enlarged, scale_ * height);
   if (!rules.per_pixel_local) return;
   // Bands differ only at their edges, so each row is taken bit-exactly from one band, unblended.
   for (auto& weights : weights_) {
@@ -54,7 +54,7 @@ at::Tensor ImageBands::next() {
 }
 
 /// Upscales the given rows of the image: `[3, h, w]` -> `[3, H, W]`.
-at::Tensor ImageBands::enlarge(const Span& rows) {
+at::Tensor ImageBands::enlarge(const model::Span& rows) {
   const at::Tensor source =
       image_.narrow(1, rows.first, rows.count).contiguous().to(model_.device());
   std::vector<at::Tensor> results = upscale_scene(model_, {source}, model_.device());
@@ -64,7 +64,7 @@ at::Tensor ImageBands::enlarge(const Span& rows) {
 
 at::Tensor ImageBands::next_upscaled() {
   if (band_ == bands_.size()) return {};
-  const Span rows = bands_[band_];
+  const model::Span rows = bands_[band_];
   const at::Tensor weights = at::tensor(weights_[band_], at::kFloat).unsqueeze(1);
   const at::Tensor result = enlarge(rows).mul_(weights);
   if (shared_.defined()) result.narrow(1, 0, shared_.size(1)).add_(shared_);

@@ -3,7 +3,6 @@
 #include <ATen/core/Tensor.h>
 
 #include "frame_ops/color/color_fix.h"
-#include "oasis/infer/tile_plan.h"
 #include "oasis/infer/upscaler.h"
 
 namespace oasis::infer {

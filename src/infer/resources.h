@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "oasis/infer/tile_plan.h"
+#include "oasis/infer/scene_model.h"
 #include "oasis/model/clip_model.h"
 
 namespace oasis::infer {

@@ -137,7 +137,7 @@ class ChunkedModel : public SceneDriver {
       if (i < faded) {
         const at::Tensor old = tail_.take(i);
         // a + w (b - a): exact where both agree.
-        frame.sub_(old).mul_(fade_in_weight(i, faded)).add_(old);
+        frame.sub_(old).mul_(model::fade_in_weight(i, faded)).add_(old);
       }
       // Without overlap, the frame after a chunk's last one is not known yet.
       const bool keeps = i + 1 < std::ssize(repeats) ? repeats[i + 1] : reuses_ && overlap_ == 0;
@@ -219,7 +219,6 @@ class FramewiseModel : public SceneDriver {
       const Area seen = area.with_margin(margin_, size);
       const bool last = &area == &areas.back();
       const auto finish = [=, this](ClipResult& result) {
-        if (result.follows_damage()) stabiliser_.reset();
         if (area.pixels() == size.width * size.height) {
           made_ = result.take(0);
         } else {

@@ -4,7 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "oasis/infer/tile_plan.h"
+#include "oasis/infer/scene_model.h"
+
 
 namespace oasis::jobs {
 

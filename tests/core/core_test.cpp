@@ -16,6 +16,7 @@
 #include "core/duration.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "core/program.h"
 #include "core/progress.h"
 #include "oasis/core/device.h"
@@ -52,12 +53,13 @@ TEST(Device, SharedWorkTakesAllGpusUnlessOneIsNamed) {
 }
 
 TEST(Device, PrecisionDefaultsByDevice) {
-  EXPECT_EQ(parse_precision("", c10::Device(c10::kCUDA, 0)), c10::kBFloat16);
+  EXPECT_EQ(precision_from("", c10::Device(c10::kCUDA, 0)), c10::kBFloat16);
   for (const char* name : {"fp32", "bf16", "fp16"}) {
-    EXPECT_EQ(precision_name(parse_precision(name, c10::Device(c10::kCPU))), name);
+    EXPECT_EQ(precision_name(precision_from(name, c10::Device(c10::kCPU))), name);
   }
+  set_tf32_for("fp32");
   EXPECT_FALSE(at::globalContext().allowTF32CuDNN());
-  EXPECT_THROW(parse_precision("float", c10::Device(c10::kCPU)), Error);
+  EXPECT_THROW(precision_from("float", c10::Device(c10::kCPU)), Error);
 }
 
 TEST(Card, GenerationsServeAsFarAsTheyReach) {

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "core/assumed_cpu_bf16.h"
+#include "core/precision.h"
 #include "oasis/core/device.h"
 
 namespace oasis {
@@ -8,7 +9,7 @@ namespace {
 
 c10::ScalarType default_assuming(const char* value, c10::Device device = c10::kCPU) {
   const test::AssumedCpuBf16 assumed(value);
-  return parse_precision("", device);
+  return precision_from("", device);
 }
 
 TEST(DefaultPrecision, FollowsTheCpuUnlessTheEnvironmentOverridesIt) {
@@ -23,8 +24,8 @@ TEST(DefaultPrecision, OverrideLeavesExplicitPrecisionsAndCpuDetectionAlone) {
   for (const char* value : {"0", "1"}) {
     const test::AssumedCpuBf16 assumed(value);
     EXPECT_EQ(processor_multiplies_bf16(), has_bf16);
-    EXPECT_EQ(parse_precision("fp32", c10::kCPU), c10::kFloat);
-    EXPECT_EQ(parse_precision("bf16", c10::kCPU), c10::kBFloat16);
+    EXPECT_EQ(precision_from("fp32", c10::kCPU), c10::kFloat);
+    EXPECT_EQ(precision_from("bf16", c10::kCPU), c10::kBFloat16);
   }
 }
 

@@ -64,10 +64,10 @@ TEST_F(EvalTest, SinglePicturesAreClipsForThemselves) {
   make_clip("named", 2, 4, 4, flat);
   rename("named/0.png", "named/baby.png");
   rename("named/1.png", "named/bird.png");
-  EXPECT_EQ(list_clips(folder_ / "named").size(), 2U);
+  EXPECT_EQ(pair_clips(folder_ / "named", {}).size(), 2U);
   make_clip("counted", 3, 4, 4, flat);
   make_clip("counted", 2, 6, 4, flat);
-  EXPECT_EQ(list_clips(folder_ / "counted").size(), 3U);
+  EXPECT_EQ(pair_clips(folder_ / "counted", {}).size(), 3U);
   make_clip("one", 1, 4, 4, flat);
   rename("one/0.png", "one/bird_x4.png");
   const auto pairs = pair_clips(folder_ / "one", folder_ / "named");
@@ -116,7 +116,7 @@ TEST_F(EvalTest, AVideoIsPreferredToItsThumbnail) {
 TEST_F(EvalTest, AListNamesClipsOnce) {
   write_file("a/x.mp4", "");
   write_file("list.txt", "a/x.mp4\r\n./a/x.mp4\r\n");
-  const auto clips = list_clips(folder_ / "list.txt");
+  const auto clips = pair_clips(folder_ / "list.txt", {});
   ASSERT_EQ(clips.size(), 1U);
   EXPECT_EQ(clips[0].name, "x");
 }
@@ -138,15 +138,15 @@ TEST_F(EvalTest, OneOutputAndOneReferenceNeedNoCommonName) {
 
 TEST_F(EvalTest, AFolderOfImagesIsOneClip) {
   make_clip("out", 3, 4, 4, flat);
-  const auto clips = list_clips(folder_ / "out");
+  const auto clips = pair_clips(folder_ / "out", {});
   ASSERT_EQ(clips.size(), 1U);
   EXPECT_EQ(clips[0].name, "out");
 }
 
 TEST_F(EvalTest, NothingToScoreIsAnError) {
   std::filesystem::create_directory(folder_ / "empty");
-  EXPECT_THROW(list_clips(folder_ / "empty"), Error);
-  EXPECT_THROW(list_clips(folder_ / "nowhere"), Error);
+  EXPECT_THROW(pair_clips(folder_ / "empty", {}), Error);
+  EXPECT_THROW(pair_clips(folder_ / "nowhere", {}), Error);
 }
 
 }  // namespace

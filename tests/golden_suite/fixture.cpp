@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "formula.h"
 #include "oasis/core/device.h"
 
@@ -44,8 +45,9 @@ at::TensorOptions under_test() {
       return std::string(value == nullptr || *value == '\0' ? usual : value);
     };
     const c10::Device device = parse_device(named("OASIS_GOLDEN_DEVICE", "cpu"));
-    return at::TensorOptions(device).dtype(
-        parse_precision(named("OASIS_GOLDEN_PRECISION", "fp32"), device));
+    const std::string precision = named("OASIS_GOLDEN_PRECISION", "fp32");
+    set_tf32_for(precision);
+    return at::TensorOptions(device).dtype(precision_from(precision, device));
   }();
   return options;
 }

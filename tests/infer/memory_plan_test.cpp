@@ -196,7 +196,7 @@ struct StatedFlashVsr final : model::ClipModel, model::StreamingModel {
   std::string description() const override { return "stated"; }
 
   std::unique_ptr<SceneModel> stream(const SceneSettings&, bool) override { return nullptr; }
-  model::StreamBytes stream_bytes(const TilePlan& tiles, bool on_host) const override {
+  model::StreamBytes stream_bytes(const model::TilePlan& tiles, bool on_host) const override {
     return flashvsr::stream_bytes(published, {device(), at::kBFloat16}, tiles, on_host);
   }
   std::unique_ptr<model::ClipModel> runs(const SceneSettings&) override {

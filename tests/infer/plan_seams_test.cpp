@@ -149,7 +149,7 @@ TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
     const at::Tensor error = 255 * (by_plan(*model, video, plan) - whole);
     EXPECT_GT(error.abs().max().item<double>(), 0.1);
     // A seam is a step in the error along a whole row, column or frame.
-    const TilePlan tiles =
+    const model::TilePlan tiles =
         model::tiles_for(model->rules(), {46, 46}, plan.tile, TileSettings().overlap);
     for (const auto& [axis, spans] : {std::pair{2, tiles.rows}, {3, tiles.cols}}) {
       ASSERT_EQ(spans.size(), 2U);
@@ -293,7 +293,7 @@ void expect_recovery(const ModelChain& models, std::int64_t done, std::size_t fa
     if (frames.size() == fails_at && !std::exchange(has_failed, true)) throw std::bad_alloc();
     frames.push_back(frame.clone());
   });
-  for (const Span& scene : {Span{0, 15}, Span{15, 5}}) {
+  for (const model::Span& scene : {model::Span{0, 15}, model::Span{15, 5}}) {
     scenes->begin({scene.first, scene.first == 0 ? done : 0});
     for (std::int64_t i = scene.first; i < scene.end(); ++i) scenes->push(video[i]);
     scenes->end();

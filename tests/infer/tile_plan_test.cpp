@@ -1,4 +1,4 @@
-#include "oasis/infer/tile_plan.h"
+#include "oasis/model/tile_plan.h"
 
 #include <gtest/gtest.h>
 
@@ -9,6 +9,12 @@
 
 namespace oasis::infer {
 namespace {
+
+using model::blend_weights;
+using model::plan_axis;
+using model::plan_tiles;
+using model::Span;
+using model::TilePlan;
 
 void expect_covered(const std::vector<Span>& spans, std::int64_t length, std::int64_t step) {
   const auto weights = blend_weights(spans, length);

@@ -25,15 +25,8 @@ bool processor_multiplies_bf16();
 /// this process use them.
 bool has_matrix_units();
 
-/// "fp32", "bf16" or "fp16"; empty: bf16 on CUDA and on processors that multiply it, else fp32.
-/// "fp32" means it: from then on GPUs do not round products to TF32. Throws `oasis::Error` (usage).
-c10::ScalarType parse_precision(const std::string& name, c10::Device device);
-
-/// "fp32", "bf16", "fp16": the inverse of `parse_precision`.
+/// Returns "fp32", "bf16" or "fp16".
 std::string precision_name(c10::ScalarType type);
-
-/// All of the device's memory in bytes, used or not.
-std::int64_t device_memory(c10::Device device);
 
 /// Threads for tensor work; 0 keeps the default (all cores).
 void set_threads(int threads);

@@ -6,12 +6,6 @@
 
 namespace oasis::eval {
 
-/// A video, a folder of images, or a single picture.
-struct ClipPath {
-  std::string name;  ///< the path below the searched folder, without extension
-  std::filesystem::path path;
-};
-
 /// What of the outputs and the references belongs together.
 struct ClipPair {
   std::string name;
@@ -21,13 +15,11 @@ struct ClipPair {
   std::string problem;              ///< not empty: it cannot be evaluated, and why
 };
 
-/// The clips of a path, in natural order of their names: a video, a folder of images, a folder with
-/// these at any depth (single images beside them are ignored), or a list of these with one a line,
-/// each taken once. Images that are no frames of a clip, because no numbers count them or their
-/// sizes or contents differ, are clips for themselves. Throws `oasis::Error` (unreadable_input) if
-/// there is none.
-std::vector<ClipPath> list_clips(const std::filesystem::path& path);
-
+/// Each path is a video, a folder of images, a folder with these at any depth (single images beside
+/// them are ignored), or a list of these, one per line. Images that do not form a sequence, because
+/// they are not numbered or their sizes or contents differ, are clips of their own. Throws
+/// `oasis::Error` (unreadable_input) if a path has no clip.
+///
 /// Pairs by name: the same one, or where only one fits one with an appendix, as clip1_x4 for clip1,
 /// or with other marks of role and scale, as a_SR for a_HR;
 /// the pair is then called as the reference is. One output and one reference belong together

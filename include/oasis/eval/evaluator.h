@@ -11,7 +11,7 @@
 #include "oasis/eval/clip_pairs.h"
 #include "oasis/eval/protocol.h"
 #include "oasis/eval/results.h"
-#include "oasis/infer/frame_range.h"
+#include "oasis/media/frame_range.h"
 
 namespace oasis::eval {
 
@@ -28,7 +28,7 @@ struct EvaluationOptions {
   Protocol protocol;                    ///< as used, options of the user applied
   std::vector<std::string> deviations;  ///< of it from the published one, for the result
   std::vector<std::string> metrics;     ///< of the catalogue
-  infer::FrameRange frames;             ///< of each clip
+  media::FrameRange frames;             ///< of each clip
   std::filesystem::path weights;        ///< folder, may be empty
   bool checked_weights = true;          ///< known hashes must fit
   c10::Device device = c10::kCPU;       ///< of the networks

@@ -2,9 +2,9 @@
 
 #include <memory>
 
-#include "oasis/infer/tile_plan.h"
 #include "oasis/model/clip_model.h"
 #include "oasis/model/scene_model.h"
+#include "oasis/model/tile_plan.h"
 
 namespace oasis::infer {
 
@@ -12,6 +12,7 @@ using model::ModelWork;
 using model::Scene;
 using model::SceneModel;
 using model::SceneSettings;
+using model::Size;
 using model::TileSettings;
 
 /// Runs a model on scenes: in its own way if it has one (`ClipModel::scenes`). Frames of models

@@ -87,9 +87,6 @@ class ClipModel {
     return 0;
   }
 
-  /// Whether earlier results were damaged, by an overflow in fp16, and those from now on are not.
-  virtual bool has_recovered() const { return false; }
-
   /// Works on scenes in a way of its own, as models do that remember the frames before; null: it is
   /// given clips by its `rules()`. The result needs this model as long as it lives.
   virtual std::unique_ptr<SceneModel> scenes(const SceneSettings& settings);

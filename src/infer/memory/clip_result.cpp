@@ -64,7 +64,7 @@ at::Tensor ClipResult::unpacked(const at::Tensor& piece) const {
 
 at::Tensor ClipResult::take(std::int64_t frame) {
   const std::vector<at::Tensor> pieces = std::move(pieces_.at(static_cast<std::size_t>(frame)));
-  const TilePlan& tiles = layout_.tiles;
+  const model::TilePlan& tiles = layout_.tiles;
   const std::int64_t scale = layout_.scale;
   at::Tensor sum;
   if (tiles.count() == 1) {
@@ -73,8 +73,8 @@ at::Tensor ClipResult::take(std::int64_t frame) {
     sum = at::zeros({3, scale * tiles.padded.height, scale * tiles.padded.width},
                     layout_.weights.front().options());
     std::size_t tile = 0;
-    for (const Span& rows : tiles.rows) {
-      for (const Span& cols : tiles.cols) {
+    for (const model::Span& rows : tiles.rows) {
+      for (const model::Span& cols : tiles.cols) {
         sum.narrow(1, scale * rows.first, scale * rows.count)
             .narrow(2, scale * cols.first, scale * cols.count)
             .addcmul_(unpacked(pieces.at(tile)), layout_.weights[tile]);

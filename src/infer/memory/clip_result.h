@@ -6,7 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "oasis/infer/tile_plan.h"
+#include "oasis/infer/scene_model.h"
+
 
 namespace oasis::infer {
 
@@ -21,7 +22,7 @@ class ClipResult {
  public:
   /// How tiles become a frame.
   struct Layout {
-    TilePlan tiles;
+    model::TilePlan tiles;
     std::int64_t scale = 1;
     c10::Device device = c10::kCPU;   ///< the device on which frames are blended
     std::vector<at::Tensor> weights;  ///< `tile_weights` on `device`; none for a single tile
@@ -41,10 +42,6 @@ class ClipResult {
   /// Releases all but the last `count` frames, which are then numbered from 0.
   void keep_last(std::int64_t count);
 
-  /// Whether this is the first valid clip after corrupted ones (`ClipModel::has_recovered`).
-  bool follows_damage() const { return follows_damage_; }
-  void set_follows_damage() { follows_damage_ = true; }
-
   /// Tells the caching allocator that the calling thread's streams use these tiles, which were
   /// allocated on another stream.
   void adopt() const;
@@ -54,7 +51,6 @@ class ClipResult {
 
   Layout layout_;
   bool on_host_ = false;
-  bool follows_damage_ = false;
   std::vector<std::vector<at::Tensor>> pieces_;  ///< indexed by frame, then by tile
 };
 

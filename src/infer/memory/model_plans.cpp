@@ -28,7 +28,7 @@ constexpr std::int64_t kChunkStartFrames = 4;  // a causal model pads the start 
 
 /// One way to split the frame into tiles.
 struct TileGrid {
-  TilePlan tiles;
+  model::TilePlan tiles;
   bool as_requested = true;
 
   Size tile() const { return {tiles.cols.front().count, tiles.rows.front().count}; }

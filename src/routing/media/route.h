@@ -35,7 +35,7 @@ struct RouteOptions {
   std::string degradation = "bicubic";  ///< the name of `clip.pipeline`
   ClipSettings clip;
   std::string device;     ///< empty: all GPUs, or the CPU
-  std::string precision;  ///< as `parse_precision` takes it
+  std::string precision;  ///< as `precision_from` takes it
   int threads = 0;
   data::DatasetOptions dataset = {};  ///< how `videos` is read
   std::optional<double> timestep = {};  ///< see `RoutingModelOptions`
