@@ -7,7 +7,6 @@
 #include <sstream>
 #include <utility>
 
-#include "config/yaml_mistakes.h"
 #include "config/yaml_tree.h"
 #include "core/files/input_limits.h"
 #include "core/files/read_file.h"
@@ -39,7 +38,6 @@ class YamlBuilder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& text) override {
     const YamlOrigin origin = origin_at(mark.line + 1);
-    if (tag == "?" && has_misplaced_no_break_space(text)) origin.fail(kNoBreakSpaceMistake);
     const Size size{1, text.size()};
     count(size, 0, origin);
     const YamlPointer value = make(YamlKind::scalar, origin, tag);
@@ -196,10 +194,8 @@ class YamlBuilder final : public YAML::EventHandler {
 
 }  // namespace
 
-YamlPointer parse_yaml(std::string text, const YamlOrigin& start, bool* has_rest) {
+YamlPointer parse_yaml(const std::string& text, const YamlOrigin& start, bool* has_rest) {
   if (text.size() > limits::kYamlBytes) start.fail(beyond_size_limit(limits::kYamlBytes, "YAML"));
-  // YAML allows CR as a line end, but yaml-cpp does not. Text with a NUL byte is UTF-16 or UTF-32.
-  if (text.find('\0') == std::string::npos) convert_cr_line_ends(text);
   YamlBuilder builder(start);
   try {
     std::istringstream stream(text);
@@ -207,8 +203,7 @@ YamlPointer parse_yaml(std::string text, const YamlOrigin& start, bool* has_rest
     parser.HandleNextDocument(builder);
     if (has_rest != nullptr) *has_rest = static_cast<bool>(parser);
   } catch (const YAML::Exception& error) {
-    const YamlMistake mistake = explain_syntax_error(text, {error.mark.line + 1, error.msg});
-    builder.origin_at(mistake.line).fail(mistake.message);
+    builder.origin_at(error.mark.line + 1).fail(error.msg);
   }
   return builder.root();
 }

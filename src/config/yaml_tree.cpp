@@ -5,7 +5,6 @@
 
 #include <utility>
 
-#include "config/yaml_mistakes.h"
 #include "oasis/core/error.h"
 
 namespace oasis::config {
@@ -45,7 +44,6 @@ class YamlWriter {
         emitter_ << YAML::Null;
         break;
       case YamlKind::scalar:
-        if (has_misplaced_no_break_space(value.text)) emitter_ << YAML::DoubleQuoted;
         emitter_ << value.text;
         break;
       case YamlKind::list:

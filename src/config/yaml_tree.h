@@ -60,7 +60,7 @@ struct YamlValue {
 /// line is 1 for a file and 0 for a `--set`. Throws `oasis::Error` (usage) for a syntax error, a
 /// duplicate key, a cyclic alias, or a document beyond the limits of core/files/input_limits.h once
 /// aliases are expanded. `has_rest` is set to whether more than comments follows the document.
-YamlPointer parse_yaml(std::string text, const YamlOrigin& start, bool* has_rest = nullptr);
+YamlPointer parse_yaml(const std::string& text, const YamlOrigin& start, bool* has_rest = nullptr);
 
 /// Serialises `value` with yaml-cpp. Checkpoints and packed samples store this text.
 std::string dump_yaml(const YamlValue& value);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <map>
@@ -12,6 +13,10 @@
 
 namespace oasis::train {
 namespace {
+
+bool matches_pattern(const std::string& name, const std::string& pattern) {
+  return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+}
 
 /// Returns the index of the first group that matches `name`, or else the number of groups.
 std::size_t group_index(const std::vector<GroupOptions>& groups, const std::string& name) {
@@ -71,22 +76,6 @@ UpdateRule default_rule(const std::string& name, const at::Tensor& tensor, bool 
 }
 
 }  // namespace
-
-bool matches_pattern(std::string_view name, std::string_view pattern) {
-  std::size_t star = pattern.find('*');
-  if (star == std::string_view::npos) return name == pattern;
-  if (!name.starts_with(pattern.substr(0, star))) return false;
-  name.remove_prefix(star);
-  pattern.remove_prefix(star + 1);
-  // Match the text between two stars at its first occurrence, to leave most of `name` unconsumed.
-  while ((star = pattern.find('*')) != std::string_view::npos) {
-    const std::size_t found = name.find(pattern.substr(0, star));
-    if (found == std::string_view::npos) return false;
-    name.remove_prefix(found + star);
-    pattern.remove_prefix(star + 1);
-  }
-  return name.ends_with(pattern);
-}
 
 std::vector<UpdateRule> assign_update_rules(const AdamW::Parameters& parameters,
                                             const AdamWOptions& options, std::size_t of_critic) {

@@ -2,16 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
 #include "train/adamw.h"
 
 namespace oasis::train {
-
-/// Whether `pattern` matches the whole of `name`. `*` stands for any text, and all other characters
-/// for themselves.
-bool matches_pattern(std::string_view name, std::string_view pattern);
 
 /// Returns each parameter's learning rate, weight decay, optimizer (AdamW or Muon), and the step
 /// from which it is trained. The last `of_critic` parameters belong to the losses, such as a

@@ -79,13 +79,9 @@ TEST(ConfigNode, AKeyThatStandsTwiceIsNamedWithBothLines) {
   EXPECT_EQ(message("a: {b: a}\nb: {a: [a, a], c: }\n"), "");
 }
 
-TEST(ConfigNode, ATabIsNamed) {
-  for (const char* text :
-       {"a: 1\nb:\n\tc: 1\n", "a: 1\nb:\n  \tc: 1\n  d: 2\n", "a:\n  b: 1\n\tc: 1\n"}) {
-    EXPECT_EQ(message_of([&] { ConfigNode::parse(text, "x.yaml"); }),
-              "x.yaml:3: the line is indented with a tab; use spaces")
-        << text;
-  }
+TEST(ConfigNode, ATabMaySeparateButNotIndent) {
+  EXPECT_TRUE(message_of([] { ConfigNode::parse("a: 1\nb:\n\tc: 1\n", "x.yaml"); })
+                  .starts_with("x.yaml:3: "));
   EXPECT_EQ(ConfigNode::parse("a:\t1\t# one\n", "x.yaml").integer("a"), 1);
 }
 

@@ -29,15 +29,10 @@ std::string trimmed(const std::string& text) {
 
 std::string text_of(const fs::path& list) {
   std::string text = read_bounded_file(list, limits::kPathListBytes, "list");
-  const auto refuse = [&](const char* why) {
-    throw Error(ExitCode::unreadable_input, fmt::format("{}: {}", list.string(), why));
-  };
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
-    refuse("this list of files is in UTF-16; save it as UTF-8");
+  if (text.find('\0') != std::string::npos) {  // as in UTF-16 and in binary files
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{}: this is not UTF-8 text with one path per line", list.string()));
   }
-  if (text.find('\0') != std::string::npos)
-    refuse("this is not a text file with one path per line");
-  convert_cr_line_ends(text);
   return text.starts_with("\xef\xbb\xbf") ? text.substr(3) : text;
 }
 

@@ -50,10 +50,4 @@ std::string beyond_size_limit(std::size_t max_bytes, std::string_view format) {
                      round ? max_bytes / limits::kMiB : max_bytes, round ? "MiB" : "bytes", format);
 }
 
-void convert_cr_line_ends(std::string& text) {
-  for (auto at = text.find('\r'); at != std::string::npos; at = text.find('\r', at + 1)) {
-    if (at + 1 == text.size() || text[at + 1] != '\n') text[at] = '\n';
-  }
-}
-
 }  // namespace oasis

@@ -18,7 +18,4 @@ std::string read_bounded_file(const std::filesystem::path& path, std::size_t max
 /// Returns an error text such as "larger than the limit of 1 MiB for YAML files".
 std::string beyond_size_limit(std::size_t max_bytes, std::string_view format);
 
-/// Turns each CR that is not followed by LF into LF.
-void convert_cr_line_ends(std::string& text);
-
 }  // namespace oasis

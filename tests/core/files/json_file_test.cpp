@@ -81,10 +81,10 @@ TEST_F(BoundedFiles, AnEndlessStreamIsRefused) {
   EXPECT_THAT(test::capped_refusal([&] { read_json(folder_); }), HasSubstr("Is a directory"));
 }
 
-TEST_F(BoundedFiles, ListsMayHaveCrLineEndsButNoEndlessLines) {
-  const auto listed = read_path_list(write_file("cr.txt", "a.mp4\rb.mp4\r\nc.mp4\r"));
-  ASSERT_EQ(listed.size(), 3U);
-  EXPECT_EQ(listed[1].path, folder_ / "b.mp4");
+TEST_F(BoundedFiles, ListsMustBeUtf8WithoutEndlessLines) {
+  const auto utf16 = write_file("wide.txt", std::string("\xff\xfex\0", 4));
+  EXPECT_THAT(test::capped_refusal([&] { read_path_list(utf16); }),
+              HasSubstr("wide.txt: this is not UTF-8 text"));
   const auto file = write_file("line.txt", std::string(1'000'000, '#'));
   EXPECT_THAT(test::capped_refusal([&] { read_path_list(file); }),
               HasSubstr("limit of 8192 bytes"));

@@ -12,18 +12,6 @@ namespace {
 
 using ::testing::HasSubstr;
 
-TEST(GroupPatterns, MatchWholeNamesAndOnlyTheStarIsSpecial) {
-  const std::string name = "dit.blocks.10.ffn.0.weight";
-  for (const char* pattern : {"*", "dit.*", "*.weight", "dit.blocks.*.ffn.*", "**0*0*", "*t",
-                              "dit.blocks.10.ffn.0.weight", "dit.blocks.10.ffn.0.weight*"}) {
-    EXPECT_TRUE(matches_pattern(name, pattern)) << pattern;
-  }
-  for (const char* pattern : {"", "dit", "ffn.*", "*.ffn", "dit.blocks.1.*", "dit.blocks.??.*",
-                              "*0*0*0*", "*weight*weight", "dit.blocks.10*10.ffn.0.weight"}) {
-    EXPECT_FALSE(matches_pattern(name, pattern)) << pattern;
-  }
-}
-
 TEST(UpdateRules, TheFirstMatchScalesTheRateThatAParameterWouldHave) {
   AdamW::Parameters parameters;
   for (const char* name : {"dit.modulation", "dit.ffn.w", "adapter.ffn.w", "critic.ffn.w"}) {
