@@ -4,7 +4,6 @@
 #   libtorch-2.11.0                       a link to the most complete of the trees below
 #   libtorch-2.11.0-cuda                  LibTorch, NVIDIA's libraries and nvcc; serves CPU builds too
 #   libtorch-2.11.0-without-cuda          LibTorch for the CPU
-#   libtorch-2.11.0-beside-cuda-toolkit   from earlier releases; needs a toolkit's libraries
 #
 # Every build goes through the link: with LibTorch's headers under one path, ccache shares objects between them.
 
@@ -57,9 +56,6 @@ install_tree() {
   if [ "$1" = cuda ]; then
     sections+=(cuda-libraries cuda-compiler)
     say "LibTorch 2.11.0 and CUDA 13: downloading up to 2.6 GB into $(deps_dir)"
-    if has_tree beside-cuda-toolkit; then
-      cp -al "$libtorch-beside-cuda-toolkit/." "$work" 2> /dev/null || cp -a --remove-destination "$libtorch-beside-cuda-toolkit/." "$work"
-    fi
   else
     unused+=('torch/lib/libtorch_cuda*' 'torch/lib/libc10_cuda*')
     say "LibTorch 2.11.0: downloading up to 545 MB into $(deps_dir)"
@@ -68,7 +64,6 @@ install_tree() {
   mapfile -t lines < <(requirements "${sections[@]}")
   for line in "${lines[@]}"; do
     stem=${line%% *} stem=${stem//-/_} stem=${stem/==/-}
-    [ ! -e "$work/$stem.dist-info" ] || continue
     say "  ${line%% *}"
     download_wheel "$wheels" "$line"
     # unzip warns about each exclusion that matches nothing.
@@ -81,7 +76,6 @@ install_tree() {
     ln -s libcudart.so.13 "$work/nvidia/cu13/lib/libcudart.so"
     chmod -R a+X "$work/nvidia" # the wheels let only their owner run nvcc
   fi
-  rm -f "$work/complete" # may be a hard link into the tree that was copied
   (cd "$work" && shopt -s nullglob && printf '%s\n' {torch,nvidia/*}/lib/*.so*) > "$work/complete"
   rm -rf "${libtorch:?}-$1"
   mv "$work" "$libtorch-$1"
@@ -93,8 +87,6 @@ install_tree() {
 tree_for() {
   if [ "$1" = ON ] || has_tree cuda; then
     echo cuda
-  elif [ "$libtorch" -ef "$libtorch-beside-cuda-toolkit" ] && installed_toolkit > /dev/null; then
-    echo beside-cuda-toolkit
   else
     echo without-cuda
   fi

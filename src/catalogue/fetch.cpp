@@ -109,8 +109,6 @@ fs::path download_to_hub_cache(const HubFile& from, const File& file, const Pati
     fs::create_symlink(places.blob.lexically_relative(snapshot), link);
     rename_path(link, places.link);
   } else {
-    // Older versions left their part beside the blob.
-    try_rename(places.blob.string() + ".part", places.link.string() + ".part");
     download_from_hub(file, places.link, patience);
   }
   return places.link;

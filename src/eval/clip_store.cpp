@@ -4,13 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cmath>
 #include <system_error>
 
 #include "core/files/input_identity.h"
 #include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
-#include "eval/metric.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
@@ -28,15 +26,7 @@ std::optional<ClipResult> ClipStore::find(const std::string& name, const std::st
   if (folder_.empty()) return std::nullopt;
   try {
     auto stored = read_results(file_of(name, key));
-    if (stored.versions["key"] != utf8_name(key)) return std::nullopt;
-    // Release 0.9.0 let one flat frame make the score of an `iqa:` metric NaN.
-    const bool outdated = std::ranges::any_of(stored.clips.at(0).scores, [](const auto& score) {
-      return score.first.starts_with(kIqaPrefix) && std::isnan(score.second);
-    });
-    // Releases up to 0.14.0 left out any number of frames, and only wrote a note.
-    const bool unlimited =
-        !stored.versions.contains("max_cut") && !stored.clips.at(0).notes.empty();
-    if (!outdated && !unlimited) return std::move(stored.clips.at(0));
+    if (stored.versions["key"] == utf8_name(key)) return std::move(stored.clips.at(0));
   } catch (const Error&) {
     // Not there, or written by another version: the clip is scored again.
   }
@@ -50,7 +40,6 @@ void ClipStore::save(const ClipResult& result, const std::string& key) {
     fs::create_directories(folder_, error);
     EvaluationResult stored;
     stored.versions["key"] = utf8_name(key);
-    stored.versions["max_cut"] = std::to_string(kMaxProtocolCut);
     stored.clips = {result};
     write_file(file_of(result.name, key), to_json(stored, /*with_pictures=*/true));
   } catch (const Error& error) {
@@ -61,8 +50,8 @@ void ClipStore::save(const ClipResult& result, const std::string& key) {
 
 std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
                      const std::string& weights) {
-  // Not the version of OASIS: change it only when the same clips get different scores.
-  std::string key = "oasis-eval 0.1.0\n";
+  // The version of the cache. Increase it when the same clips get other scores, or are refused.
+  std::string key = "oasis-eval 2\n";
   for (const fs::path& path : {pair.output, pair.reference, pair.input}) {
     key += fmt::format("{} {}\n", fs::weakly_canonical(path).string(), file_stamp(path));
   }
@@ -70,9 +59,6 @@ std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
     key += fmt::format("{}: {}\n", what, which);
   }
   if (options.protocol.limited_crop) key += "limited crop\n";
-  if (options.protocol.dover_antialias && std::ranges::count(options.metrics, "dover") > 0) {
-    key += "both variants of DOVER\n";
-  }
   key += fmt::format("metrics {}\nframes {}:{}\ndevice {}\npictures {}\n{}",
                      fmt::join(options.metrics, ","), options.frames.first_frame,
                      options.frames.end_frame, options.device.str(), options.pictures, weights);

@@ -117,12 +117,10 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
         kept = store.find(pair.name, cache_key(pair, with_pictures, weights));
         if (kept) kept->pictures = {};
       }
-      // Earlier releases cached scores that this check refuses, or whose matrix it corrects.
-      const PairCheck check = kept ? check_pair(pair, options, *kept) : PairCheck();
       const auto warn_later = std::back_inserter(evaluation.result.warnings);
-      if (kept && (check.note.empty() || std::ranges::count(kept->notes, check.note) > 0)) {
+      if (kept) {
+        std::ranges::copy(check_pair(pair, options, *kept).warnings, warn_later);
         log::info("{}: already done", pair.name);
-        std::ranges::copy(check.warnings, warn_later);
         ++evaluation.reused;
         note_infinite_psnr(metrics, *kept);
         return *kept;

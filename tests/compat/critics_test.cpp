@@ -54,19 +54,12 @@ TEST_P(WithCritics, ACustomModelResumesToTheResultOfItsRelease) {
 TEST_P(WithCritics, ScoresWithAFailedMetricAreComparedAndCompleted) {
   ASSERT_TRUE(succeeds("oasis-eval --compare complete.json failed.json"));
   EXPECT_THAT(said(), testing::ContainsRegex("iqa:paired +failed +\\+0.0000 .* of 1 clip"));
-  // The cache knows a clip by its path and time, and names its file by a hash of these.
-  set_times(folder_ / "clips");
-  ASSERT_EQ(shell("sed \"s#FOLDER#$PWD#g\" failed.json.clips/b-*.json > cached.json"), 0);
-  const std::string cached = read_file("cached.json");
-  const std::string key = nlohmann::json::parse(cached).at("versions").at("key");
-  write_file(fmt::format("failed.json.clips/b-{:016x}.json", hash_text(key)), cached);
   const std::string stand_in = test::source_dir() + "/tests/eval/iqa_stand_in";
   ASSERT_EQ(shell("PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=" + test::shell_word(stand_in) + " " +
                   test::forked("oasis-eval clips clips --metrics psnr,iqa:paired --device cpu "
                                "--threads 1 --name failed --json failed.json")),
             0)
       << said();
-  EXPECT_THAT(said(), testing::HasSubstr("already done"));
   EXPECT_EQ(nlohmann::json::parse(read_file("failed.json")).at("means"),
             nlohmann::json::parse(read_file("complete.json")).at("means"));
 }

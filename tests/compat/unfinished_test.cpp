@@ -119,13 +119,9 @@ INSTANTIATE_TEST_SUITE_P(, LatentLoss, testing::Values("d0a70380"), commit_of);
 
 class Validated : public Unfinished {};
 
-TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
+TEST_P(Validated, ARunResumesWithItsClipsBestModelAndStartScore) {
   set_times(folder_ / "videos");
-  auto index = nlohmann::json::parse(read_file("validated/index.json"));
-  index["numbering"] = 2;  // The first resume records that it has checked the clips.
-  for (auto& clip : index["clips"]) clip["pages"] = false;
   expect_released_losses("validated");
-  EXPECT_EQ(nlohmann::json::parse(read_file("validated/index.json")), index);
   EXPECT_FALSE(fs::exists(folder_ / "validated/best-before-4"));
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("has changed")));
   ASSERT_TRUE(succeeds("oasis-train --config validated.yaml --resume --json now.json"));

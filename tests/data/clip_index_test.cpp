@@ -113,10 +113,18 @@ TEST_F(Index, WarnsOfTiffPagesAlsoFromItsCache) {
   for (int run = 0; run < 2; ++run) {
     EXPECT_THAT(index().warnings, testing::ElementsAre(testing::HasSubstr("first page")));
   }
-  auto older = nlohmann::json::parse(read_file("index.json"));
-  ASSERT_EQ(older["clips"][0].erase("pages"), 1U);
-  write_file("index.json", older.dump());
-  EXPECT_THAT(index().warnings, testing::ElementsAre(testing::HasSubstr("first page")));
+}
+
+TEST_F(Index, OfAnotherVersionIsDiscarded) {
+  write_gray_video("set/a.mkv", 2);
+  index();
+  auto stored = nlohmann::json::parse(read_file("index.json"));
+  stored["clips"][0]["frames"] = 7;
+  write_file("index.json", stored.dump());
+  EXPECT_EQ(index().clips.at(0).frames, 7);
+  stored["settings"]["format"] = 2;
+  write_file("index.json", stored.dump());
+  EXPECT_EQ(index().clips.at(0).frames, 2);
 }
 
 TEST_F(Index, AVideoCountsAsOftenAsAListNamesIt) {

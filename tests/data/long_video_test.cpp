@@ -62,45 +62,6 @@ TEST_F(LongVideos, TheIndexKeepsTheirKeyFrames) {
   EXPECT_EQ(again.key_frames.back().pts, clip.key_frames.back().pts);
 }
 
-// An index from an earlier version lists no key frames, so its videos are scanned again.
-TEST_F(LongVideos, AnOlderIndexLearnsOfKeyFrames) {
-  indexed("-g 25 -bf 3", kFilm);
-  std::string text = test::read_file(at("index.json"));
-  const auto begin = text.find("\"key_frames\"");
-  ASSERT_NE(begin, std::string::npos);
-  text.erase(begin, text.find("]],", begin) + 3 - begin);
-  std::ofstream(at("index.json")) << text;
-  EXPECT_EQ(index().clips.at(0).key_frames.size(), 39U);
-}
-
-TEST_F(LongVideos, AnOlderIndexForgetsTheFramesThatAnEditListCutsOff) {
-  std::filesystem::create_directories(folder_ / "set");
-  make("set/whole.mp4", "-f lavfi -i testsrc2=s=32x32:d=1 -c:v libaom-av1 -cpu-used 8");
-  const std::string cut = make("set/cut.mp4", "-ss 0.4 -i " + at("set/whole.mp4") + " -c copy");
-  EXPECT_EQ(index().clips.at(0).frames, 15);
-  // Release 0.9.0 counted what FFmpeg returns. The other count shows whether its entry is reused.
-  auto json = nlohmann::json::parse(test::read_file(at("index.json")));
-  json.erase("numbering");
-  json["clips"][0]["frames"] = std::stoi(probe(cut, "stream=nb_read_frames", "-count_frames"));
-  json["clips"][1]["frames"] = 24;
-  std::ofstream(at("index.json")) << json;
-  const ClipIndex resumed = index();
-  EXPECT_EQ(resumed.clips.at(0).frames, 15);
-  EXPECT_EQ(resumed.clips.at(1).frames, 24);
-}
-
-TEST_F(LongVideos, AnOlderIndexIsCheckedOnlyOnce) {
-  std::filesystem::create_directories(folder_ / "set");
-  make("set/a.mp4", "-f lavfi -i testsrc2=s=32x32:d=1");
-  index();
-  const std::string current = test::read_file(at("index.json"));
-  auto json = nlohmann::json::parse(current);
-  ASSERT_EQ(json.erase("numbering"), 1);
-  std::ofstream(at("index.json")) << json;
-  index();
-  EXPECT_EQ(test::read_file(at("index.json")), current);
-}
-
 TEST_F(LongVideos, ATrialFindsWhatKeyFramesDoNotGive) {
   indexed("-g 25 -bf 3");
   media::ReaderOptions options;

@@ -126,13 +126,5 @@ TEST_F(IqaHelper, AFlatFrameIsLeftOutAndCounted) {
   }
 }
 
-TEST_F(IqaHelper, ACachedNanOfAnEarlierReleaseIsScoredAgain) {
-  ASSERT_EQ(run("lq/b.mp4 --metrics iqa:blind", stand_in_), 0) << said();
-  ASSERT_EQ(shell(R"(sed -i 's/"iqa:blind": 48.0/"iqa:blind": "nan"/' r.json.clips/*.json)"), 0);
-  ASSERT_EQ(run("lq/b.mp4 --metrics iqa:blind", stand_in_), 0) << said();
-  EXPECT_THAT(said(), Not(HasSubstr("already done")));
-  EXPECT_EQ(results()["means"]["iqa:blind"], 48);
-}
-
 }  // namespace
 }  // namespace oasis::eval

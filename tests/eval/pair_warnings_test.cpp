@@ -29,21 +29,6 @@ class PairWarnings : public EvalShell {
     EXPECT_EQ(run("--metrics psnr " + arguments), 3) << said();
     return results()["clips"][0].value("error", "");
   }
-
-  /// Makes the cached scores look like those of release 0.14.0, after `edit` has changed each file.
-  void age_cache(const std::function<void(nlohmann::json&)>& edit) const {
-    const std::filesystem::directory_iterator files(folder_ / "r.json.clips");
-    for (const auto& file : std::vector(begin(files), end(files))) {
-      auto cached = nlohmann::json::parse(read_file(file.path()));
-      std::filesystem::remove(file);
-      cached["versions"].erase("max_cut");
-      edit(cached);
-      write_file(
-          fmt::format("r.json.clips/{}-{:016x}.json", cached["clips"][0]["name"].get<std::string>(),
-                      hash_text(cached["versions"]["key"].get<std::string>())),
-          cached.dump());
-    }
-  }
 };
 
 TEST_F(PairWarnings, AReferenceWithAWronglyGuessedMatrixFailsWithARemedy) {
@@ -68,13 +53,7 @@ TEST_F(PairWarnings, AReferenceWithAWronglyGuessedMatrixFailsWithARemedy) {
 TEST_F(PairWarnings, AnUntaggedOutputGetsTheMatrixThatFitsExceptUnderDove) {
   pattern("untagged.mp4", "96x64", 1);
   pattern("stated.mp4", "96x64", 1, "setparams=colorspace=bt709");
-  for (const std::string cache : {"none", "current", "old"}) {
-    if (cache == "old") {
-      age_cache([](nlohmann::json& cached) {
-        cached["clips"][0]["notes"].clear();
-        cached["clips"][0]["scores"]["psnr_rgb"] = 30;
-      });
-    }
+  for (const std::string cache : {"none", "current"}) {
     EXPECT_EQ(warnings("untagged.mp4 stated.mp4"), "");
     EXPECT_EQ(said().find("already done") != std::string::npos, cache == "current");
     EXPECT_EQ(results()["means"]["psnr_rgb"], "inf") << cache;
@@ -90,11 +69,6 @@ TEST_F(PairWarnings, AProtocolAloneLeavesOutAtMost16Frames) {
   EXPECT_EQ(warnings("3.mp4 20.mp4 --protocol dove --frames 0:19"), "");
   EXPECT_THAT(refusal("20.mp4 3.mp4 --protocol dove"), HasSubstr("at most 16 frames"));
   EXPECT_EQ(warnings("3.mp4 20.mp4 --protocol dove --align crop"), "");
-  age_cache([](nlohmann::json& cached) {
-    std::string key = cached["versions"]["key"];
-    cached["versions"]["key"] = key.insert(key.rfind("metrics "), "limited crop\n");
-  });
-  EXPECT_THAT(refusal("3.mp4 20.mp4 --protocol dove"), HasSubstr("at most 16 frames"));
 }
 
 TEST_F(PairWarnings, ATestSetIsJudgedByItsLqClips) {

@@ -220,20 +220,10 @@ class DependencyCache(MachineTest):
         self.script("setup")
         self.assertEqual(self.calls("download"), [])
 
-    def test_an_earlier_toolkit_cache_is_completed_and_kept(self) -> None:
-        self.cache_tree("beside-cuda-toolkit", "torch", "nvidia-cufile")
-        self.script("setup --no-build", OASIS_WITH_CUDA="ON")
-        self.assertEqual(self.link.resolve().name, "libtorch-2.11.0-cuda")
-        self.assertIn("nvidia-nccl-cu13", self.calls("download"))
-        self.assertNotIn("torch", self.calls("download"))
-        self.assertTrue((self.deps / "libtorch-2.11.0-beside-cuda-toolkit/complete").exists())
-
     def test_a_cpu_build_leaves_cuda_to_the_other_builds(self) -> None:
-        for kind in ["beside-cuda-toolkit", "cuda"]:
-            self.link.unlink(missing_ok=True)
-            self.cache_tree(kind)
-            self.script("setup", OASIS_WITH_CUDA="OFF", CUDA_HOME=self.install_toolkit(f"13.{len(kind)}"))
-            self.assertEqual((self.calls("download"), self.link.resolve().name), ([], f"libtorch-2.11.0-{kind}"))
+        self.cache_tree("cuda")
+        self.script("setup", OASIS_WITH_CUDA="OFF", CUDA_HOME=self.install_toolkit("13.4"))
+        self.assertEqual((self.calls("download"), self.link.resolve().name), ([], "libtorch-2.11.0-cuda"))
 
     def test_an_interrupted_download_changes_nothing_and_resumes(self) -> None:
         self.cache_tree("without-cuda")

@@ -27,7 +27,6 @@
 #include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 #include "data/media/look_at_file.h"
-#include "media/decode/older_numbering.h"
 #include "media/image/tiff_directories.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -38,8 +37,9 @@ namespace {
 namespace fs = std::filesystem;
 using Json = nlohmann::json;
 
-/// The version of the frame numbers. Indexes up to release 0.9.0 state none.
-constexpr int kFrameNumbering = 2;
+/// The version of the index and of shared readings. Increase it when the same file gives another
+/// entry. An index of another version is discarded.
+constexpr int kIndexVersion = 3;
 
 // What is known of files, by their keys.
 using Known = std::map<std::string, Found>;
@@ -57,7 +57,7 @@ Found found_of(const Json& item, const fs::path& file) {
   if (item.contains("matrix")) {
     found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
   }
-  if (item.contains("pages")) found.pages = item.at("pages").get<bool>();
+  found.pages = item.value("pages", false);
   return found;
 }
 
@@ -70,22 +70,14 @@ Json item_of(const std::string& key, const Found& found) {
                {"frames", clip.frames},
                {"still", clip.still},
                {"cuts", clip.cuts}};
-  if (clip.still) item["whole"] = true;
   if (!clip.cuts_known) item["cuts_known"] = false;
   if (clip.deinterlace) item["deinterlace"] = true;
-  if (!clip.still) item["key_frames"] = Json::array();
   for (const auto& [number, pts, position] : clip.key_frames) {
     item["key_frames"].push_back({number, pts, position});
   }
   if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
-  if (pages) item["pages"] = *pages;
+  if (pages) item["pages"] = true;
   return item;
-}
-
-Found with_pages(Found found) {
-  if (found.problem || found.pages.has_value()) return found;
-  found.pages = !media::describe_unread_pages(found.clip.path).empty();
-  return found;
 }
 
 /// Like `look_at`, but shares successful readings with other runs if `options` allow it.
@@ -97,12 +89,14 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
                               done <= expected ? fmt::format("/{}", expected) : ""));
   };
   const auto read = [&] {
-    return with_pages(
-        look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames));
+    Found found =
+        look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames);
+    found.pages = !found.problem && !media::describe_unread_pages(path).empty();
+    return found;
   };
   if (!options.shared || ::access(path.c_str(), R_OK) != 0) return read();
-  const std::string key = fmt::format("{} {} {} {}", fs::canonical(path).string(), file_stamp(path),
-                                      settings.dump(), kFrameNumbering);
+  const std::string key =
+      fmt::format("{} {} {}", fs::canonical(path).string(), file_stamp(path), settings.dump());
   if (const auto shared = find_shared_reading(key)) {
     Found found = found_of(Json::parse(*shared), path);
     if (!options.dataset.reopen || still_opens(found.clip)) return found;
@@ -120,7 +114,7 @@ void write_cache(const fs::path& path, const Json& settings, const Known& known)
     clips.push_back(item_of(key, found));
   }
   try {
-    const Json json = {{"settings", settings}, {"numbering", kFrameNumbering}, {"clips", clips}};
+    const Json json = {{"settings", settings}, {"clips", clips}};
     write_file(path, json.dump() + "\n");
   } catch (const Error& error) {
     log::warn("cannot save the clip index: {}", error.what());
@@ -137,23 +131,8 @@ Known read_cache(const fs::path& path, const Json& settings,
     if (json.at("settings") != settings) return known;
     for (const Json& item : json.at("clips")) {
       const auto file = files.find(item.at("key").get<std::string>());
-      if (file == files.end() || item.contains("problem")) continue;
-      // Of older caches photos, which may be cut, and films are looked at again.
-      const bool is_film = item.at("frames") >= kFilmFrames;
-      if (item.at("still") ? !item.contains("whole") : is_film && !item.contains("key_frames")) {
-        continue;
-      }
-      if (!json.contains("numbering") && !item.at("still") && media::had_cut_frames(file->second)) {
-        log::warn(
-            "{}: an earlier version counted the frames that its edit list cuts off; "
-            "indexing it again",
-            file->second.string());
-        continue;
-      }
-      known.emplace(file->first, found_of(item, file->second));
+      if (file != files.end()) known.emplace(file->first, found_of(item, file->second));
     }
-    // Record that the clips were checked, so that the next run need not open them.
-    if (!json.contains("numbering") && !known.empty()) write_cache(path, settings, known);
   } catch (const std::exception&) {
     log::warn("{}: the index cannot be read; rebuilding it", path.string());
     known.clear();
@@ -187,14 +166,9 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
   std::exception_ptr failure;
   try {
     on_threads(options.threads, files.size(), [&](std::size_t i, std::size_t) {
-      std::unique_lock lock(mutex);
-      const auto older = known.find(files[i].first);
-      const bool is_new = older == known.end();
-      lock.unlock();
-      Found found = with_pages(is_new ? look_up(files[i].second, options, settings, progress)
-                                      : older->second);
+      Found found = look_up(files[i].second, options, settings, progress);
       progress.note("");
-      lock.lock();
+      const std::lock_guard lock(mutex);
       changed |= !found.problem;
       known.insert_or_assign(files[i].first, std::move(found));
       progress.update(++done);
@@ -385,15 +359,13 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   const Dataset dataset = read_checked_dataset(source, options, cache.parent_path());
   const std::vector<Selected> selected = select_clips(dataset, options, unknown, index);
   static_cast<DatasetNotes&>(index) = dataset;
-  Json settings = {{"format", 2}, {"pass_hdr", options.pass_hdr}};
+  Json settings = {{"format", kIndexVersion}, {"pass_hdr", options.pass_hdr}};
   if (options.dataset.layout != Layout::files) settings["deinterlace"] = true;
   Known known = read_cache(cache, settings, unknown);
   if (options.dataset.reopen && forget_unopenable(known, options.threads)) {
     write_cache(cache, settings, known);
   }
-  std::erase_if(unknown, [&](const auto& file) {
-    return known.contains(file.first) && known.at(file.first).pages.has_value();
-  });
+  std::erase_if(unknown, [&](const auto& file) { return known.contains(file.first); });
   if (!unknown.empty()) {
     look_at_all({unknown.begin(), unknown.end()}, options, cache, settings, known);
   }
@@ -419,7 +391,7 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
     } else {
       index.clips.push_back(std::move(clip));
       for (const Found* used : {&hq, lq_key.empty() ? &hq : &known.at(lq_key)}) {
-        if (used->pages.value_or(false)) paged.insert(used->clip.path);
+        if (used->pages) paged.insert(used->clip.path);
       }
     }
   }

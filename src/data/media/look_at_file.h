@@ -20,9 +20,8 @@ constexpr std::int64_t kFilmFrames = 1000;
 struct Found {
   Clip clip;
   std::optional<ClipProblem> problem;
-  std::optional<MatrixTag> matrix = {};        ///< read only for pairs of videos
-  /// Whether a TIFF file has pages after its first, which are not read. Older indexes do not say.
-  std::optional<bool> pages = {};
+  std::optional<MatrixTag> matrix = {};  ///< read only for pairs of videos
+  bool pages = false;  ///< whether a TIFF file has pages after its first, which are not read
 };
 
 /// Receives the number of frames decoded so far, and the number that the file states, or 0.

@@ -33,7 +33,7 @@ namespace fs = std::filesystem;
 
 /// The header of the cache file, which `StoredThumbnail` records follow. Increment the version when
 /// `Thumbnail` or the numbering of frames changes.
-constexpr std::string_view kSignatureFormat = "OASIS signatures 2\n";
+constexpr std::string_view kSignatureFormat = "OASIS signatures 3\n";
 
 struct StoredThumbnail {
   std::uint64_t key = 0;
