@@ -47,7 +47,7 @@ def has_changed_files(work: Path, number: str) -> str:
 def check_settings(work: Path, *texts: str) -> str:
     """Takes both stages' keys without and then with the user's settings, and the settings that reach both stages."""
     first, second, first_now, second_now, shared = (
-        dict(re.findall(r"^([\w.]+)=(.*)", text.replace("optimizer.rate=", "optimizer.lr="), re.MULTILINE)) for text in texts)
+        dict(re.findall(r"^([\w.]+)=(.*)", text, re.MULTILINE)) for text in texts)
     for key, value in first_now.items():
         is_set = key not in ("start", "output") and any(f"{key}.".startswith(f"{name}.") for name in shared)
         if is_set and value == second_now.get(key) and first.get(key) != second.get(key):

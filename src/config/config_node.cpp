@@ -158,7 +158,9 @@ std::map<std::string, std::string> ConfigNode::flattened() const {
 
 ConfigNode ConfigNode::parse(const std::string& text, const std::string& name) {
   const YamlOrigin start{std::make_shared<const std::string>(name), 1};
-  return ConfigNode(std::make_unique<State>(State{parse_yaml(text, start), ""}));
+  const YamlPointer root = parse_yaml(text, start);
+  rename_rate_to_lr(*root);
+  return ConfigNode(std::make_unique<State>(State{root, ""}));
 }
 
 bool ConfigNode::has(const std::string& key) const {

@@ -55,21 +55,35 @@ std::string quoting_advice(const YamlOrigin& origin, const std::string& key) {
          as_typed(given.substr(0, value) + quoted_yaml(given.substr(value)));
 }
 
-YamlPointer inherit(const YamlValue& own, const YamlValue& base, const std::string& path) {
+void rename_rate_to_lr(YamlValue& root) {
+  const YamlEntry* optimizer = root.mapping.find("optimizer");
+  if (optimizer == nullptr) return;
+  YamlMapping& keys = optimizer->value->mapping;
+  const YamlEntry *rate = keys.find("rate"), *lr = keys.find("lr");
+  if (rate == nullptr) return;
+  if (lr == nullptr) {
+    keys.add({"lr", rate->origin, rate->value});
+  } else if (lr->origin.source == rate->origin.source) {
+    lr->origin.fail("'optimizer.lr' is another spelling of 'optimizer.rate'; keep one of them");
+  } else {
+    *lr->value = *rate->value;  // An override has set the rate.
+  }
+  keys.remove("rate");
+}
+
+YamlPointer inherit(const YamlValue& own, const YamlValue& base) {
   auto merged = std::make_shared<YamlValue>(own);
   merged->mapping = {};
   for (YamlEntry entry : own.mapping.entries()) {
     const YamlEntry* inherited = base.mapping.find(entry.key);
     if (inherited != nullptr && entry.value->kind == YamlKind::mapping &&
         inherited->value->kind == YamlKind::mapping) {
-      entry.value = inherit(*entry.value, *inherited->value, path + entry.key + ".");
+      entry.value = inherit(*entry.value, *inherited->value);
     }
     merged->mapping.add(entry);
   }
   for (const YamlEntry& entry : base.mapping.entries()) {
-    const std::string other = other_spelling(path, entry.key);
-    const bool respelled = !other.empty() && own.mapping.find(other) != nullptr;
-    if (!respelled && own.mapping.find(entry.key) == nullptr) merged->mapping.add(entry);
+    if (own.mapping.find(entry.key) == nullptr) merged->mapping.add(entry);
   }
   return merged;
 }
@@ -82,7 +96,6 @@ void apply_override(YamlValue& root, const std::string& assignment) {
 
   std::istringstream keys(assignment.substr(0, equals));
   YamlValue* node = &root;
-  std::string path;
   std::size_t depth = 0;
   for (std::string key; std::getline(keys, key, '.');) {
     if (++depth > limits::kYamlDepth) {
@@ -92,16 +105,13 @@ void apply_override(YamlValue& root, const std::string& assignment) {
     if (node->kind != YamlKind::mapping) {
       origin.fail(fmt::format("cannot set '{}', because its parent is not a mapping", key));
     }
-    if (const std::string other = other_spelling(path, key); !other.empty()) {
-      node->mapping.remove(other);
-    }
     if (node->mapping.find(key) == nullptr) {
       node->mapping.add({key, origin, std::make_shared<YamlValue>()});
     }
     node = node->mapping.find(key)->value.get();
-    path += key + ".";
   }
   *node = *value;  // Assign in place, so that aliases of the old value see the new one.
+  rename_rate_to_lr(root);
 }
 
 std::string with_override(const std::string& text, const std::string& assignment) {

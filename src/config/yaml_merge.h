@@ -7,9 +7,13 @@
 
 namespace oasis::config {
 
+/// Renames `optimizer.rate` to `optimizer.lr`. Every document and override passes through this, so
+/// other code knows only `lr`. Throws `oasis::Error` (usage) if one source has both spellings.
+void rename_rate_to_lr(YamlValue& root);
+
 /// Returns the mapping `own` plus the keys that only `base` has. Nested mappings are merged in the
 /// same way. Neither argument is modified.
-YamlPointer inherit(const YamlValue& own, const YamlValue& base, const std::string& path = "");
+YamlPointer inherit(const YamlValue& own, const YamlValue& base);
 
 /// Applies an assignment "a.b=c" to `root`, creating parent mappings that are absent or null. Later
 /// errors about the added entries cite the `--set` as their source.

@@ -176,12 +176,6 @@ class YamlBuilder final : public YAML::EventHandler {
       origin.fail(
           fmt::format("'{}{}' is already set{}; keep one of them", path(), key, line_of(*earlier)));
     }
-    // Only keys of top-level sections have other spellings.
-    const std::string other = open_.size() == 2 ? other_spelling(path(), key) : "";
-    if (const YamlEntry* twin = other.empty() ? nullptr : mapping.find(other)) {
-      origin.fail(fmt::format("'{0}{1}' is another spelling of '{0}{2}'{3}; keep one of them",
-                              path(), key, other, line_of(*twin)));
-    }
     return key;
   }
 

@@ -101,17 +101,4 @@ std::string one_line_yaml(YamlValue value) {
   return text.substr(0, text.find_last_not_of('\n') + 1);
 }
 
-std::string other_spelling(const std::string& path, const std::string& key) {
-  struct Spellings {
-    const char *path, *first, *second;
-  };
-  constexpr Spellings kSpellings[] = {{"optimizer.", "rate", "lr"}};
-  for (const Spellings& spellings : kSpellings) {
-    if (path != spellings.path) continue;
-    if (key == spellings.first) return spellings.second;
-    if (key == spellings.second) return spellings.first;
-  }
-  return "";
-}
-
 }  // namespace oasis::config

@@ -68,9 +68,4 @@ std::string dump_yaml(const YamlValue& value);
 /// Serialises `value` in flow style, without a line break.
 std::string one_line_yaml(YamlValue value);
 
-/// Returns the synonym of `key` in the mapping at `path` (such as "lr" for "rate" in "optimizer."),
-/// or an empty string. Synonyms count as one key when files and overrides are merged; code that
-/// reads the key must ask for both.
-std::string other_spelling(const std::string& path, const std::string& key);
-
 }  // namespace oasis::config

@@ -406,8 +406,8 @@ void AdamW::mend_average() {
   }
 }
 
-std::string describe_rates(const AdamWOptions& options, const std::string& key) {
-  std::string adamw = fmt::format("{} (now {})", key, options.rate.base);
+std::string describe_rates(const AdamWOptions& options) {
+  std::string adamw = fmt::format("optimizer.lr (now {})", options.rate.base);
   if (options.critic)
     adamw += fmt::format(" and optimizer.critic_lr (now {})", options.critic->rate);
   if (options.adapter_rate) {

@@ -90,9 +90,8 @@ struct StatePlacement {
   std::int64_t window = std::int64_t{1} << 23;
 };
 
-/// Names the learning rates that a user must lower together, with their values. `key` is the
-/// spelling of AdamW's.
-std::string describe_rates(const AdamWOptions& options, const std::string& key = "optimizer.rate");
+/// Names the learning rates that a user must lower together, with their values.
+std::string describe_rates(const AdamWOptions& options);
 
 /// What one step did.
 struct StepReport {

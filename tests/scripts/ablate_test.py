@@ -70,7 +70,7 @@ class Ablate(ProgramTest):
         first = self.ablate("mine.yaml")
         self.assertEqual(first.returncode, 0, first.stderr)
         self.assertIn("LPIPS is not scored", first.stderr)
-        for name, old, new, message in (("parent.yaml", "e-6", "e-2", "optimizer.rate: 1.0e-6 -> 1.0e-2"),
+        for name, old, new, message in (("parent.yaml", "e-6", "e-2", "optimizer.lr: 1.0e-6 -> 1.0e-2"),
                                         ("degrade.yaml", "scale: 4, ", "", "degradation: degrade.yaml")):
             (self.folder / name).write_text(files[name].replace(old, new))
             edited = self.ablate("mine.yaml")

@@ -228,7 +228,7 @@ INSTANTIATE_TEST_SUITE_P(
         Mistake{"RaftWithoutWeights", "warp: off", "warp: 0.1, flow: raft", "raft"},
         Mistake{"UnknownFlow", "warp: off", "warp: off, flow: farneback", "farneback"},
         Mistake{"EveryTermOff", "lpips: off", "lpips: off, pixel: off", "every term"},
-        Mistake{"RateOutOfRange", "rate: 0.001", "rate: 5", "rate"},
+        Mistake{"RateOutOfRange", "rate: 0.001", "rate: 5", "lr"},
         Mistake{"UnknownSchedule", "warmup: 2", "warmup: 2, schedule: step", "schedule"},
         Mistake{"BadPrecision", "output: run", "output: run\nprecision: fp8", "fp8"},
         Mistake{"BadYaml", "head_map: all_global", "head_map: [", "run.yaml"}),

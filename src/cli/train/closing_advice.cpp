@@ -56,7 +56,7 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
           change,
           comparison.failed ? "That model is untrained, so training failed:"
                             : "Keep the start model, or",
-          describe_rates(config.optimizer, "optimizer.lr"));
+          describe_rates(config.optimizer));
   }
 }
 

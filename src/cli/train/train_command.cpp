@@ -271,7 +271,7 @@ void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfi
     return config::sets_key(options.overrides, "optimizer", key);
   };
   const double muon = config.optimizer.muon_rate;
-  if (muon == 0 || is_set("muon") || !(is_set("lr") || is_set("rate"))) return;
+  if (muon == 0 || is_set("muon") || !is_set("lr")) return;
   log::warn("optimizer.lr does not affect Muon's matrices: set optimizer.muon (now {}) too", muon);
 }
 

@@ -61,15 +61,10 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps) 
   AdamWOptions options;
   options.rate.warmup_steps = 100;
   options.rate.total_steps = steps;
-  const bool has_rate = node.has("rate");
-  const bool has_lr = node.has("lr");
-  if (has_rate && has_lr) {
-    node.fail("lr", "'optimizer.lr' is another spelling of 'optimizer.rate'; keep one of them");
-  }
-  read(node, has_lr ? "lr" : "rate", options.rate.base, 0, 1);
+  read(node, "lr", options.rate.base, 0, 1);
   read_or_off(node, "muon", options.muon_rate, 1);
   if (options.muon_rate > 0 && options.rate.base == 0) {
-    node.fail("muon", "muon follows the schedule of optimizer.rate, which must be above 0");
+    node.fail("muon", "muon follows the schedule of optimizer.lr, which must be above 0");
   }
   const auto is_on = [&node](const char* key) {
     return node.has(key) && config::small_letters(node.text(key)) != "off";

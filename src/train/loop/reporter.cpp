@@ -54,7 +54,7 @@ void Reporter::begin(std::int64_t step, const LogFilter& will_repeat) {
   }
   if (config_.optimizer.muon_rate > 0) {
     log::info("learning rates: {}; Muon trains the matrices, and AdamW the other parameters",
-              describe_rates(config_.optimizer, "optimizer.lr"));
+              describe_rates(config_.optimizer));
   }
   log_.emplace(config_.output, step, will_repeat);
   progress_.emplace("training", "steps", config_.steps, step);

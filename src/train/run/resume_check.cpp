@@ -58,10 +58,7 @@ std::vector<std::string> changed_keys(const KeyValues& before, const KeyValues& 
 }
 
 KeyValues stated_keys(const std::string& text) {
-  KeyValues keys = stated_settings(config::ConfigNode::parse(as_recorded(text), "the settings"));
-  if (const auto other_spelling = keys.extract("optimizer.lr"))
-    keys["optimizer.rate"] = other_spelling.mapped();
-  return keys;
+  return stated_settings(config::ConfigNode::parse(as_recorded(text), "the settings"));
 }
 
 /// Returns the settings that must not change when a run is resumed, with their defaults filled in.

@@ -78,7 +78,7 @@ TEST_F(TrainerHealth, ADivergedRunLeavesWhatHasProvedGoodAndSaysWhatToChange) {
   } catch (const Error& error) {
     const std::string text = error.what();
     EXPECT_NE(text.find("step 4"), std::string::npos) << text;
-    EXPECT_NE(text.find("lower optimizer.rate (now 0.001)"), std::string::npos) << text;
+    EXPECT_NE(text.find("lower optimizer.lr (now 0.001)"), std::string::npos) << text;
   }
   EXPECT_EQ(checkpoints(), (Steps{1, 2, 3, 4})) << "three finite steps followed step 4, not step 5";
   EXPECT_FALSE(fs::exists(folder_ / "run/model"));
