@@ -13,9 +13,9 @@
 #include "catalogue/saved_runs.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
+#include "model/model_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 #include "trainable/run_origin.h"
 #include "trainable/run_record.h"
 #include "trainable/saved_state.h"
@@ -75,7 +75,7 @@ void warn_of_outdated_model(const fs::path& folder) {
   if (run.empty()) return;
   const std::vector<std::int64_t> steps = train::checkpoint_steps(run / "checkpoints");
   if (steps.empty()) return;
-  const std::int64_t step = train::origin_of(model::ModelFolder(folder).card).step.value_or(0);
+  const std::int64_t step = model::ModelFolder(folder).card.origin.step.value_or(0);
   if (step == 0 || step >= steps.back()) return;
   static std::mutex mutex;
   static std::set<std::pair<fs::path, std::int64_t>> reported;
@@ -142,7 +142,7 @@ fs::path recommended_model(const fs::path& final_model) {
     if (!record.damage.empty()) throw Error(record.damage);
     if (!record.result) return final_model;
     const train::RunResult& result = *record.result;
-    if (result.step != train::origin_of(model_at(final_model).card).step) return final_model;
+    if (result.step != model_at(final_model).card.origin.step) return final_model;
     const model::ModelFolder chosen(run / result.folder);
     if (!chosen.card.trained) return final_model;
     if (chosen.path.filename() != train::kOwnStart || !result.comparison) return chosen.path;

@@ -14,8 +14,8 @@
 #include "catalogue/checkpoint_recipe.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
+#include "model/model_folder.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -115,7 +115,7 @@ std::vector<SavedStep> saved_steps(const fs::path& run, bool with_best) {
   std::vector<SavedStep> steps;
   const auto add_folder = [&](const fs::path& folder) {
     if (!model::holds_model(folder)) return;
-    steps.push_back({train::origin_of(model::ModelFolder(folder).card).step.value_or(0), folder});
+    steps.push_back({model::ModelFolder(folder).card.origin.step.value_or(0), folder});
   };
   add_folder(run / "model");
   for (const std::int64_t step : train::checkpoint_steps(run / "checkpoints")) {
@@ -173,7 +173,7 @@ std::optional<model::ModelFolder> pinned_model(const fs::path& name) {
 }
 
 std::string reported_name(const model::ModelFolder& model) {
-  return train::origin_of(model.card).inherits_name ? model.path.string() : model.card.name;
+  return model.card.origin.inherits_name ? model.path.string() : model.card.name;
 }
 
 std::string advice_on_lost_start(const fs::path& checkpoint) {

@@ -13,9 +13,9 @@
 #include "convert/shared_lora.h"
 #include "core/files/staged_folder.h"
 #include "model/model_files.h"
+#include "model/model_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 #include "trainable/lora_record.h"
 
 namespace oasis::convert {
@@ -55,7 +55,7 @@ class Merger {
       }
     }
     if (stores_in_fp32()) about_.precision = "fp32";
-    about_.origin = model::ModelOrigin{train::origin_of(about_).step};
+    about_.origin = model::ModelOrigin{about_.origin.step};
     const auto name = (options_.lora / "").parent_path().filename();
     about_.provenance += fmt::format("; LoRA {} merged", name.string());
     add_licence(lora_.run ? lora_.run->card.licence : recorded(train::kLoraLicence));

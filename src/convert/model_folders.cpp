@@ -18,6 +18,7 @@
 #include "model/flashvsr/initialise.h"
 #include "model/flashvsr/versions.h"
 #include "model/model_files.h"
+#include "model/model_folder.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/average_weights.h"
 #include "model/oasis/model_description.h"
@@ -25,7 +26,6 @@
 #include "model/stated_settings.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 #include "trainable/merged_adapters.h"
 
 namespace oasis::convert {
@@ -109,8 +109,7 @@ model::ModelDescription common_description(const std::vector<model::ModelFolder>
 }
 
 void apply_credit(const model::Credit& stated, model::ModelCard& card) {
-  card.origin = train::origin_of(card);
-  if (!stated.name.empty()) card.origin->inherits_name = false;
+  if (!stated.name.empty()) card.origin.inherits_name = false;
   card.take(stated);
 }
 
@@ -142,7 +141,7 @@ void initialise(const InitOptions& options) {
   auto about = options.like.empty() ? model::description_of_size(options.size)
                                     : model::read_model_description(options.like);
   about.provenance = "initial weights; not trained";
-  about.origin.reset();
+  about.origin = model::kNoOrigin;
   about.precision = options.precision;
   if (options.layers > 0 && options.layers != about.dit.layers) {
     about.dit.layers = options.layers;

@@ -8,11 +8,11 @@
 #include "checkpoint/safetensors.h"
 #include "core/files/staged_folder.h"
 #include "model/model_files.h"
+#include "model/model_folder.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/network.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 #include "trainable/lora_record.h"
 
 namespace oasis::convert {
@@ -56,7 +56,7 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
   }
   about.precision = precision_name(parts.at("dit").begin()->second.scalar_type());
   about.trained = about.trained || as_trained;
-  about.origin = model::ModelOrigin{train::origin_of(about).step};
+  about.origin = model::ModelOrigin{about.origin.step};
   about.provenance +=
       as_trained ? "; trained by a user's program" : "; loaded and saved again by a user's program";
   model::write_model_description(folder.path(), about);

@@ -7,9 +7,9 @@
 #include "convert/model_folders.h"
 #include "convert/wan.h"
 #include "core/files/staged_folder.h"
+#include "model/model_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 
 namespace oasis::convert {
 namespace {
@@ -69,7 +69,7 @@ void use_taehv(const std::filesystem::path& model, const std::string& weights,
   copy_weights(source, folder.path(), {"decoder"});
   const auto stated = [](const std::string& text) { return text.empty() ? "not stated" : text; };
   about.licence = fmt::format("{}; decoder: {}", stated(about.licence), stated(taehv.licence));
-  about.origin = model::ModelOrigin{train::origin_of(about).step};
+  about.origin = model::ModelOrigin{about.origin.step};
   about.provenance += "; decoder replaced by TAEHV: " + taehv.provenance;
   model::write_model_description(folder.path(), about);
   require_intact_copy(source, folder.path());

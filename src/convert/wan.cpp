@@ -25,13 +25,13 @@
 #include "core/precision.h"
 #include "core/short_list.h"
 #include "model/decoders/taehv_net.h"
+#include "model/model_folder.h"
 #include "model/oasis/network.h"
 #include "model/oasis/oasis_model.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/empty_prompt.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
-#include "trainable/legacy_facts.h"
 
 namespace oasis::convert {
 namespace {
@@ -396,7 +396,7 @@ void import_dit(const ImportOptions& options) {
   write_weights(folder.path() / "dit.safetensors", weights, {});
   copy_all_but_dit(source, folder.path(), /*raw=*/false);
   about.precision = precision_name(stored_precision(weights.layout, {}));
-  about.origin = model::ModelOrigin{train::origin_of(about).step};
+  about.origin = model::ModelOrigin{about.origin.step};
   about.provenance += "; DiT imported from another program";
   model::write_model_description(folder.path(), about);
   folder.finish();

@@ -12,9 +12,9 @@
 #include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/model_files.h"
+#include "model/model_folder.h"
 #include "model/user_code.h"
 #include "oasis/core/error.h"
-#include "trainable/legacy_facts.h"
 
 namespace oasis::jobs {
 namespace {
@@ -23,7 +23,7 @@ std::string steps_of_runs(const std::string& name, const std::vector<model::Mode
   std::string steps;
   for (auto folder = folders.begin(); const std::string& part : names_in(name)) {
     const bool of_run = folder->checkpoint || !catalogue::run_of_name(part).empty();
-    steps += fmt::format("{} ", of_run ? train::origin_of(folder->card).step.value_or(0) : 0);
+    steps += fmt::format("{} ", of_run ? folder->card.origin.step.value_or(0) : 0);
     ++folder;
   }
   steps.pop_back();

@@ -10,7 +10,7 @@
 #include "core/files/file_hash.h"
 #include "core/files/stand_in.h"
 #include "core/files/write_file.h"
-#include "model/custom/custom_folder.h"
+#include "model/older_cards.h"
 #include "model/private_names.h"
 #include "oasis/core/error.h"
 
@@ -72,8 +72,10 @@ ModelCard read_card(const ConfigNode& node) {
     const ConfigNode origin = node.child("origin");
     // The file stores the inherited name, so that a name that the user has edited counts as new.
     card.origin = ModelOrigin{.inherits_name = origin.text("inherited_name", "") == card.name};
-    if (origin.has("step")) card.origin->step = origin.integer("step");
+    if (origin.has("step")) card.origin.step = origin.integer("step");
     origin.reject_unknown();
+  } else {
+    card.origin = origin_in_provenance(card);
   }
   return card;
 }
@@ -118,7 +120,9 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
       "format: 1\nname: {:?}\ntrained: {}\nlicence: {:?}\nprovenance: {:?}\nprecision: {}\nscale: "
       "{}\n",
       card.name, card.trained, card.licence, card.provenance, card.precision, card.scale);
-  if (card.origin) text += origin_line(*card.origin, card.name);
+  if (card.origin != kNoOrigin || origin_in_provenance(card) != kNoOrigin) {
+    text += origin_line(card.origin, card.name);
+  }
   if (!card.network.empty()) {
     text += fmt::format("network: {}\n", card.network);
   } else if (card.family != "oasis") {

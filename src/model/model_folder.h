@@ -27,7 +27,12 @@ struct WeightBlend {
 struct ModelOrigin {
   std::optional<std::int64_t> step = {};  ///< the step at which `oasis-train` wrote it
   bool inherits_name = true;              ///< its name is still that of the other model
+
+  bool operator==(const ModelOrigin&) const = default;
 };
+
+/// The origin of a model that was not made from another one.
+inline constexpr ModelOrigin kNoOrigin{.inherits_name = false};
 
 /// What every model folder says about itself in `model.yaml`, whatever it holds.
 struct ModelCard : Credit {
@@ -38,7 +43,7 @@ struct ModelCard : Credit {
   std::string family = "oasis";              ///< one of `families()`
   std::int64_t scale = 4;
   WeightBlend blend = {};  ///< never stored
-  std::optional<ModelOrigin> origin = {};  ///< read it through `train::origin_of`
+  ModelOrigin origin = kNoOrigin;
 };
 
 /// Whether `folder` has a model.yaml, or is a custom model of a release that wrote none.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 
 #include "checkpoint/safetensors.h"
@@ -14,7 +15,6 @@
 #include "core/files/model_writing.h"
 #include "core/files/write_file.h"
 #include "oasis/core/version.h"
-#include "trainable/legacy_facts.h"
 
 namespace oasis::train {
 namespace {
@@ -97,7 +97,31 @@ std::string saved_precision(const Json& json) {
       config::ConfigNode::parse(json.at("config"), "state.json").text("precision", "bf16"));
 }
 
+/// Releases up to 0.5.0 recorded only a degradation's name, "stage1" or "stage2". Returns the hash
+/// of the parameter values that the name stood for in those releases, or 0 for any other name.
+std::uint32_t released_values_hash(const std::string& name) {
+  return name == "stage1" ? 0x6a396183 : name == "stage2" ? 0x9d20387c : 0;
+}
+
+/// Parses the degradation `label` of an old checkpoint, "NAME" or "NAME (values HASH)". If `label`
+/// is empty, the name is read from the run's configuration, `config_text`.
+DegradationRecord legacy_degradation(std::string label, const std::string& config_text) {
+  if (label.empty() && !config_text.empty()) {
+    label = config::ConfigNode::parse(config_text, "state.json").text("degradation", "");
+  }
+  const std::string lead = " (values ";
+  const std::size_t end = label.rfind(lead);
+  if (end == std::string::npos) return {label, released_values_hash(label)};
+  const auto hash = std::strtoul(label.c_str() + end + lead.size(), nullptr, 16);
+  return {label.substr(0, end), static_cast<std::uint32_t>(hash)};
+}
+
 }  // namespace
+
+std::string degradation_label(const DegradationRecord& degradation) {
+  const auto& [name, hash] = degradation;
+  return hash == released_values_hash(name) ? name : fmt::format("{} (values {:08x})", name, hash);
+}
 
 std::string checkpoint_name(std::int64_t step) { return fmt::format("step-{:08}", step); }
 

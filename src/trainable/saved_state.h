@@ -19,6 +19,10 @@ namespace oasis::train {
 /// The name prefix of the model's buffers in a checkpoint. They are stored in rank 0's shard.
 inline constexpr const char* kBufferPrefix = "buffer.";
 
+/// Returns the label that identifies a degradation pipeline in stored data: "NAME" if it has the
+/// default parameters of release 0.5.0, and otherwise "NAME (values HASH)".
+std::string degradation_label(const DegradationRecord& degradation);
+
 /// Records what a training run consists of beyond its configuration, since a user's program can add
 /// its own model or losses. Resuming checks that these are unchanged.
 struct RunComposition {

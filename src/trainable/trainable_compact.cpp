@@ -124,7 +124,7 @@ model::ModelCard TrainableCompact::trained_card(const std::string& provenance) c
   card.trained = true;
   card.precision = "fp32";
   card.provenance = provenance;
-  card.origin.emplace();
+  card.origin = {};
   return card;
 }
 

@@ -298,7 +298,7 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   // untrained DiT.
   about.trained = about.trained || latent_learns_ || !about.decoder->uses_latent();
   about.provenance = provenance;
-  about.origin.emplace();
+  about.origin = {};
   model::write_model_description(folder, about);
 }
 

@@ -3,7 +3,6 @@
 #include <torch/types.h>
 
 #include <fstream>
-#include <nlohmann/json.hpp>
 
 #include "../media/media_fixture.h"
 #include "data/media/open_videos.h"

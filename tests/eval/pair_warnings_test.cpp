@@ -1,6 +1,5 @@
 // oasis-eval notices mistakes that would spoil a score, and its remedies work.
 #include <fstream>
-#include <functional>
 #include <vector>
 
 #include "core/files/file_hash.h"

@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 
 #include <sstream>
-#include <system_error>
 #include <utility>
 
-#include "checkpoint/safetensors.h"
 #include "model/family.h"
 #include "oasis/core/error.h"
 
@@ -43,18 +41,6 @@ std::string custom_settings(const std::string& config_text) {
   std::istringstream lines(root.child("custom").dump());
   for (std::string line; std::getline(lines, line);) text += fmt::format("  {}\n", line);
   return text;
-}
-
-std::optional<ModelCard> released_custom_card(const std::filesystem::path& folder) try {
-  std::error_code error;
-  if (exists(folder / "model.yaml", error) || !exists(folder / kCustomWeights, error)) return {};
-  auto metadata = checkpoint::read_safetensors(folder / kCustomWeights).metadata();
-  if (!metadata["provenance"].starts_with("trained by oasis-train")) return {};
-  ModelCard card = custom_card(metadata["provenance"]);
-  card.origin.reset();  // As for other models of those releases, it follows from the provenance.
-  return card;
-} catch (const Error&) {
-  return {};  // A file that cannot be read shows nothing about its folder.
 }
 
 void set_custom_opener(CustomOpener opener) { custom_opener() = std::move(opener); }

@@ -3,7 +3,6 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "model/model_folder.h"
@@ -22,10 +21,6 @@ ModelCard custom_card(const std::string& provenance);
 
 /// Returns `seed` and `custom:` of a training configuration, as lines of model.yaml.
 std::string custom_settings(const std::string& config_text);
-
-/// Returns the card of a custom model that a release up to 0.9.0 wrote, without a model.yaml, and
-/// nothing for any other folder.
-std::optional<ModelCard> released_custom_card(const std::filesystem::path& folder);
 
 using CustomOpener =
     std::function<std::unique_ptr<ClipModel>(const ModelFolder&, const LoadOptions&)>;

@@ -33,7 +33,7 @@
 #include "routing/media/statistics_store.h"
 #include "routing/media/video_scorer.h"
 #include "routing/routing_model.h"
-#include "trainable/legacy_facts.h"
+#include "trainable/saved_state.h"
 
 namespace oasis::routing {
 namespace {

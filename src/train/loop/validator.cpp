@@ -15,7 +15,7 @@
 #include "train/run/failure_of.h"
 #include "train/run/run_results.h"
 #include "train/run/run_rules.h"
-#include "trainable/legacy_facts.h"
+#include "trainable/older_runs.h"
 
 namespace oasis::train {
 

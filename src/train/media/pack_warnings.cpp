@@ -10,7 +10,7 @@
 #include "degrade/read_options.h"
 #include "oasis/core/log.h"
 #include "train/run/failure_of.h"
-#include "trainable/legacy_facts.h"
+#include "trainable/saved_state.h"
 
 namespace oasis::train {
 namespace {

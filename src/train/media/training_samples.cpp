@@ -39,7 +39,7 @@
 #include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
 #include "train/sample_draws.h"
-#include "trainable/legacy_facts.h"
+#include "trainable/saved_state.h"
 
 namespace oasis::train {
 namespace {

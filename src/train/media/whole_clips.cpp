@@ -31,7 +31,7 @@
 #include "oasis/media/video_writer.h"
 #include "train/media/training_samples.h"
 #include "train/run/failure_of.h"
-#include "trainable/legacy_facts.h"
+#include "trainable/saved_state.h"
 
 namespace oasis::train {
 namespace {

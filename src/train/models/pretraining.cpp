@@ -67,7 +67,7 @@ class PretrainedBase : public TrainableModel {
     about.head_map.reset();
     about.trained = false;
     about.provenance = provenance;
-    about.origin.emplace();
+    about.origin = {};
     model::write_model_description(folder, about);
   }
 

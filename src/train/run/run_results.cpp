@@ -11,10 +11,11 @@
 #include "core/files/json_file.h"
 #include "core/files/rename_path.h"
 #include "core/files/write_file.h"
+#include "model/model_folder.h"
 #include "oasis/core/log.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
-#include "trainable/legacy_facts.h"
+#include "trainable/older_runs.h"
 
 namespace oasis::train {
 namespace {
@@ -90,7 +91,7 @@ fs::path unused_name(const fs::path& path, std::int64_t step) {
 
 std::optional<std::int64_t> step_of_model(const fs::path& folder) {
   std::optional<std::int64_t> step;
-  failure_of([&] { step = origin_of(model::ModelFolder(folder).card).step; });
+  failure_of([&] { step = model::ModelFolder(folder).card.origin.step; });
   if (const auto score = read_score(folder); score && !step) return score->step;
   return step;
 }

@@ -28,7 +28,7 @@ class LabelledModel : public TrainableModel {
     test::write_file(folder / "label.safetensors", std::to_string(label_));
     model::ModelCard card;
     card.name = "labelled";
-    card.origin.emplace();
+    card.origin = {};
     model::write_model_card(folder, card);
   }
 

@@ -69,7 +69,7 @@ TEST_F(CompactTraining, SeesAPublishedNetworkAsInferenceDoesAndSavesItWhole) {
   }
   const model::ModelCard card = model::ModelFolder(scratch_ / "saved").card;
   EXPECT_EQ(card.provenance, "a test");
-  EXPECT_TRUE(card.origin && card.origin->inherits_name);
+  EXPECT_TRUE(card.origin.inherits_name);
 }
 
 TEST_F(CompactTraining, LearnsAndTheResultIsTheMovingAverage) {
