@@ -20,7 +20,6 @@
 #include "frame_ops/color/color_steps.h"
 #include "frame_ops/color/color_fix.h"
 #include "oasis/core/error.h"
-#include "oasis/core/log.h"
 
 namespace oasis::infer {
 namespace {
@@ -253,12 +252,6 @@ class FramewiseModel : public SceneDriver {
   /// What an interrupted run kept for frame `next` of the video; nothing if it lacks the source.
   Stabiliser::History stored_history(std::int64_t next) const {
     const auto file = checkpoint::read_safetensors(state_file(next));
-    if (!file.metadata().contains(kVersionKey)) {  // up to release 7251765f
-      log::warn(
-          "the first {} frames are kept as an earlier version stabilised them; later frames use "
-          "the current stabiliser. To redo them all, delete {}",
-          next, parts_.string());
-    }
     if (!file.has("source")) return {};  // up to release 2a1c1b8
     // Copies: the file is removed while its frames are still needed.
     return {file.tensor("source").clone().to(device()),
@@ -273,15 +266,13 @@ class FramewiseModel : public SceneDriver {
     const auto& [source, output] = stabiliser_.history();
     checkpoint::write_safetensors(state_file(next),
                                   {{"source", source.cpu()}, {"last", output.unsqueeze(0).cpu()}},
-                                  {{"format", "pt"}, {kVersionKey, "3"}});
+                                  {{"format", "pt"}});
     // Frames that wait for the writer, at most: so far back a part may still be unfinished.
     constexpr std::int64_t frames_under_way = 96;  // including the PNG writer's 32
     const std::int64_t parts_under_way = 1 + (frames_under_way + part_frames_ - 1) / part_frames_;
     std::error_code not_there;
     std::filesystem::remove(state_file(next - (parts_under_way + 1) * part_frames_), not_there);
   }
-
-  static constexpr const char* kVersionKey = "stabiliser";  ///< in the metadata of a state file
 
   const bool stabilises_;
   const bool reuses_;

@@ -8,13 +8,11 @@
 #include <exception>
 #include <memory>
 #include <optional>
-#include <utility>
 
 #include "core/clock.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
 #include "core/threads.h"
-#include "infer/frame_transfer.h"
 #include "jobs/frame_format.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/plan/plan_fields.h"
@@ -193,28 +191,11 @@ media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::p
           }};
 }
 
-/// Returns the frame source of `video`. It warns once if the first `kept` frames, which an earlier
-/// release upscaled without reusing repeated frames, contain such repeats.
-media::NativeSource with_repeat_warning(const PlannedVideo& video, std::int64_t kept) {
-  return [frames = video.frames(), left = video.plan.older_repeats ? kept : 0,
-          last = infer::PackedFrame()](media::NativeFrame& frame) mutable {
-    const bool more = frames(frame);
-    if (!more || left-- <= 0) return more;
-    const auto before = std::exchange(last, infer::pack(frame, c10::kCPU));
-    if (!before.samples.defined() || !before.equals(last)) return true;
-    log::warn(
-        "the finished frames are kept as an earlier version upscaled them, so their repeated "
-        "frames may flicker; to redo them, start from scratch");
-    left = 0;
-    return true;
-  };
-}
-
 /// Reads, upscales and writes the frames from `first` to `end`.
 infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& output,
                                 media::VideoWriter& writer, std::int64_t first, std::int64_t end,
                                 const FractionDone& fraction_done) {
-  const media::NativeSource frames = with_repeat_warning(video, first);
+  const media::NativeSource frames = video.frames();
   const media::NativeSink sink =
       with_encoder_advice(media::native_sink(writer), output, video.plan);
   // The speed and the remaining time count only the frames that this run processes.
@@ -281,8 +262,6 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   if (options.video_shard.join) {
     report.run.skipped = writer->frames_kept();
     report.run.output = plan.frames.output;
-    const media::NativeSource frames = with_repeat_warning(video, first);
-    for (media::NativeFrame frame; plan.older_repeats && frames(frame);) throw_if_interrupted();
     writer->finish();
   } else {
     try {

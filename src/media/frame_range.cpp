@@ -113,8 +113,7 @@ RangedReader::RangedReader(VideoReader& reader, const FrameRange& range, Start s
     const bool is_followed = more && in_range(index_, seconds_of(until));
     const bool stands =
         seconds_of(until) - range_.first_second >= (is_followed ? kShortestCut : kRounding);
-    starts_late_ = stands && start == Start::next_frame;
-    if (stands && !starts_late_) {
+    if (stands && start == Start::frame_on_screen) {
       const double ticks = range_.first_second / reader_.info().time_base.value();
       before.frame.pts =
           std::max(before.frame.pts, zero_pts_ + static_cast<std::int64_t>(ticks + kRounding));

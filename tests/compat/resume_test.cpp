@@ -1,4 +1,6 @@
 // Jobs that a released version started with --resume and left unfinished can still be resumed.
+#include <gmock/gmock.h>
+
 #include <nlohmann/json.hpp>
 
 #include "jobs/distillation_job.h"
@@ -69,6 +71,7 @@ TEST_P(Resume, GoesOnWithFinishedParts) {
     const auto report = upscale_file(options);
     EXPECT_EQ(report.run.skipped, 2) << name;
     EXPECT_EQ(report.run.frames, 3) << name;
+    EXPECT_THAT(report.warnings, testing::ElementsAre(testing::HasSubstr("an earlier version")));
     const fs::path whole = kept("resume/" + name) / (name == "images" ? "whole" : "whole.mkv");
     // The stabiliser may change between releases, so only the finished part's frames must match.
     const std::int64_t frames = name == "model" && chose_student() ? 2 : 5;
@@ -76,16 +79,6 @@ TEST_P(Resume, GoesOnWithFinishedParts) {
     EXPECT_LT(difference(options.output, whole, frames).of_a_frame, 1) << name;
     EXPECT_FALSE(fs::exists(journal_)) << name;
   }
-}
-
-TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
-  interrupted("model");
-  ASSERT_TRUE(succeeds("oasis-infer " + (folder_ / "model/in.mkv").string() +
-                       " model/out.mkv --offline --codec ffv1 --resume --part-frames 2"));
-  const bool has_todays_stabiliser = GetParam() == "309a23f0" || GetParam() == "8480a6e9";
-  EXPECT_EQ(said().find("the first 2 frames are kept as an earlier version") != std::string::npos,
-            chose_student() && !has_todays_stabiliser)
-      << said();
 }
 
 TEST_P(Resume, DistillationSeesTheOptionsOfTheFirstRun) {
@@ -151,17 +144,6 @@ TEST_P(ResumeRepeats, ContinuesWithTheModelThatTheReleaseChose) {
   EXPECT_EQ(report.run.skipped, 2);
   EXPECT_EQ(report.run.frames, 10);
   EXPECT_EQ(difference(options.output, kept("resume/repeats/whole.mkv"), 2).most, 0);
-}
-
-TEST_P(ResumeRepeats, SaysSoOnlyIfTheKeptFramesHaveRepeats) {
-  for (const std::string name : {"repeats", "model"}) {
-    interrupted(name);
-    const fs::path job = folder_ / name;
-    const std::string files = (job / "in.mkv").string() + " " + (job / "out.mkv").string();
-    ASSERT_TRUE(succeeds("oasis-infer --offline --codec ffv1 --resume --part-frames 2 " + files));
-    EXPECT_EQ(said().find("repeated frames may flicker") != std::string::npos, name == "repeats")
-        << said();
-  }
 }
 
 INSTANTIATE_TEST_SUITE_P(, ResumeRepeats, testing::Values("be821bc3"), commit_of);

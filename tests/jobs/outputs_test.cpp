@@ -55,6 +55,7 @@ class Outputs : public test::FolderTest {
     auto journal = nlohmann::json::parse(read_file(name));
     ASSERT_EQ(journal["work"].erase("frame rate"), 1U);
     ASSERT_EQ(journal["settled"].erase("codec"), 1U);
+    ASSERT_EQ(journal["settled"].erase("reader"), 1U);
     std::ofstream(folder_ / name) << journal;
   }
 };

@@ -65,9 +65,6 @@ class RangedReader {
   enum class Start { frame_on_screen, next_frame };
   RangedReader(VideoReader& reader, const FrameRange& range, Start start);
 
-  /// Whether `Start::next_frame` skipped the frame displayed at the range's start time.
-  bool starts_late() const { return starts_late_; }
-
   /// The frame that `next` returned last, as the decoder's YUV planes before conversion to RGB.
   /// Null if the reader does not provide them (see `StreamReader::last_yuv`).
   const YuvImage* last_yuv() const { return yuv_.get(); }
@@ -96,7 +93,6 @@ class RangedReader {
   /// A tolerance in seconds, added to frame times so that rounding cannot move a frame on a range
   /// boundary to before that boundary.
   double rounding_;
-  bool starts_late_ = false;
   bool over_ = false;
   std::int64_t index_ = 0;      ///< index of the next frame that `reader_` returns
   std::int64_t zero_pts_ = 0;   ///< timestamp of the video's first frame

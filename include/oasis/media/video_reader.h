@@ -49,6 +49,8 @@ struct ReaderOptions {
   /// states it at its start.
   Rational display_aspect = {};
   Transparency transparency = Transparency::ignore;  ///< applies after `filter`
+  /// Internal: also deliver the frames that an edit list cuts off, if FFmpeg returns them.
+  bool keeps_cut_frames = false;
 };
 
 /// Frames of a video file (whatever FFmpeg reads), of one image, or of a folder of images in

@@ -8,7 +8,6 @@
 #include "core/precision.h"
 #include "infer/hdr_look.h"
 #include "infer/resources.h"
-#include "infer/scene_driver.h"
 #include "jobs/device_list.h"
 #include "jobs/frame_format.h"
 #include "jobs/model_choice/typical_frame.h"
@@ -19,8 +18,6 @@
 #include "jobs/resume/journal.h"
 #include "jobs/resume/older_journals.h"
 #include "media/decode/copied_range.h"
-#include "media/decode/older_numbering.h"
-#include "media/decode/older_reading.h"
 #include "media/decode/prevailing_aspect.h"
 #include "media/decode/stream_reader.h"
 #include "media/encode/output_codec.h"
@@ -39,10 +36,22 @@ std::string given_or(const std::string& given, const std::string& otherwise) {
   return given.empty() ? otherwise : given;
 }
 
+media::ReaderOptions requested_reading(const FileOptions& options) {
+  media::ReaderOptions reading = options.reading;
+  const bool writes_png = media::names_images(options.output) &&
+                          !media::is_jpeg_name(options.output) && options.writing.codec != "exr";
+  reading.transparency = writes_png ? media::Transparency::keep : media::Transparency::on_black;
+  return reading;
+}
+
 EarlierChoices earlier_choices(const FileOptions& options) {
   const std::filesystem::path folder = Journal::folder_of(options.output);
-  if (!options.resume || !Journal::is_in(folder)) return {};
-  return adopt_choices(Journal::read(folder));
+  const bool resumes = options.resume && Journal::is_in(folder);
+  const Journal::Record record = resumes ? Journal::read(folder) : Journal::Record();
+  EarlierChoices choices = resumes ? adopt_choices(record) : EarlierChoices();
+  choices.reading = requested_reading(options);
+  if (resumes) adopt_older_rules(options, record, choices);
+  return choices;
 }
 
 /// Resolves the devices, precision and model options. Also turns TF32 off for fp32.
@@ -65,14 +74,8 @@ media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierCh
   const bool network = !model::family_without_files(name_or(options.model, earlier.model));
   const auto shares = infer::share_threads(options.threads, network, devices_of(loading));
   set_threads(shares.model);
-  media::ReaderOptions reading = options.reading;
+  media::ReaderOptions reading = earlier.reading;
   reading.threads = shares.reader;
-  const bool writes_png = media::names_images(options.output) &&
-                          !media::is_jpeg_name(options.output) && options.writing.codec != "exr";
-  reading.transparency = earlier.older_images ? media::Transparency::ignore
-                         : writes_png         ? media::Transparency::keep
-                                              : media::Transparency::on_black;
-  if (earlier.older_reader) media::read_as_before(earlier.filters, reading);
   return reading;
 }
 
@@ -101,21 +104,6 @@ void resolve_aspect(const FileOptions& options, JobPlan& plan) {
   add_warning(plan, warning);
 }
 
-/// Continues a job with `EarlierChoices::older_images` as it began, and says what that loses.
-void keep_older_images(const FileOptions& options, JobPlan& plan) {
-  if (plan.source.has_alpha) {
-    add_warning(plan,
-                "an earlier version began this job, so any transparency is dropped in all of its "
-                "frames; to keep it, start from scratch");
-  }
-  if (plan.source.sample_aspect == media::Rational{1, 1}) return;
-  if (!plan.source.image_folder && !media::names_images(options.output)) return;
-  if (plan.source.image_folder) plan.source.sample_aspect = {1, 1};
-  add_warning(plan,
-              "an earlier version began this job and did not record that the pixels are not "
-              "square; to keep the aspect ratio, start from scratch");
-}
-
 /// Returns the input's images if a folder output keeps their names, because numbering them anew
 /// would close the gaps.
 std::vector<std::filesystem::path> images_with_kept_names(const FileOptions& options,
@@ -126,27 +114,6 @@ std::vector<std::filesystem::path> images_with_kept_names(const FileOptions& opt
   return images;
 }
 
-std::unique_ptr<media::RangedReader> open_range(const FileOptions& options,
-                                                const EarlierChoices& earlier,
-                                                media::VideoReader& reader, JobPlan& plan) {
-  using Start = media::RangedReader::Start;
-  auto range = std::make_unique<media::RangedReader>(
-      reader, options.range, earlier.older_selection ? Start::next_frame : Start::frame_on_screen);
-  if (range->starts_late()) {
-    add_warning(plan,
-                "an earlier version began this job without the frame that is on screen at the "
-                "start of --time, so it starts late; to include that frame, start from scratch");
-  }
-  if (earlier.older_numbering && !earlier.older_selection &&
-      media::had_faulty_seek(options.input, plan.source, options.range)) {
-    add_warning(plan,
-                "an earlier version began this job and may have miscounted the input's frames, so "
-                "a few may be missing or repeated after the finished ones; to avoid that, start "
-                "from scratch");
-  }
-  return range;
-}
-
 /// Returns the output's codec. Throws if the output cannot be written at this size.
 std::string resolve_codec(const FileOptions& options, const EarlierChoices& earlier,
                           const media::VideoInfo& source, Size size) {
@@ -154,7 +121,7 @@ std::string resolve_codec(const FileOptions& options, const EarlierChoices& earl
       options.output, options.writing, output_info(source, size, options.frames.to_sdr),
       static_cast<int>(size.width), static_cast<int>(size.height));
   if (!options.writing.codec.empty() || !earlier.exist) return codec;
-  return given_or(earlier.codec, released_default_codec(codec));
+  return given_or(earlier.codec, codec == "hevc" && !earlier.large_hevc ? "h264" : codec);
 }
 
 /// Returns the name of the model to use. The fields of `plan` that do not depend on the model must
@@ -211,27 +178,18 @@ std::unique_ptr<UpscaleRun> plan_run(const FileOptions& options, const EarlierCh
                                      UpscaleRequest request) {
   // `--join` never runs the model, so it needs no memory plan.
   if (options.video_shard.join) return std::make_unique<UpscaleRun>(models, request);
-  // Releases up to 2a1c1b8 always used the whole chunk, and did not record their tiles.
-  const bool released = earlier.exist && earlier.memory_plan.empty();
-  request.keep_chunk |= released;
+  request.keep_chunk |= earlier.keep_chunk;
   const Size output = request.frames.output;
   const auto layout = media::output_yuv_layout(
       options.output, plan.writing, output_info(plan.source, output, request.frames.to_sdr),
       static_cast<int>(output.width), static_cast<int>(output.height));
-  auto run = std::make_unique<UpscaleRun>(
+  return std::make_unique<UpscaleRun>(
       models, request,
       infer::PlanRequest{
           .frame = plan.network_input,
           .frames = frame_limit(plan.source, options.range, !options.reading.filter.empty()),
           .recorded = earlier.memory_plan,
           .yuv_bytes = layout ? layout->bytes() : 0});
-  const bool tiled = std::ranges::any_of(
-      run->plan()->models, [](const infer::ModelPlan& each) { return each.tiles > 1; });
-  if (released && tiled && run->scene().tiles.tile == Size{}) {
-    log::warn("the finished frames are kept as an earlier version tiled them; later frames use {}",
-              run->plan()->layout);
-  }
-  return run;
 }
 
 }  // namespace
@@ -252,32 +210,23 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
                         SharedRun& shared) {
   const EarlierChoices earlier = earlier_choices(options);
   JobPlan plan;
+  add_warning(plan, earlier.warning);
   plan.loading = resolve_loading(options, earlier);
   plan.reading = resolve_reading(options, earlier, plan.loading);
   plan.writing = claimed;
   plan.writing.threads = resolve_encoder_threads(options.encoder_threads, earlier.encoder_threads,
                                                  plan.loading.device);
   media::survey_excerpt(options.input, plan.reading, options.range);
-  if (!earlier.older_selection) resolve_aspect(options, plan);
-  const bool keeps_cut_frames = earlier.older_numbering && media::had_cut_frames(options.input);
-  if (keeps_cut_frames) {
-    add_warning(plan,
-                "an earlier version began this job with the frames that the input's edit list cuts "
-                "off, so they are kept; to omit them, start from scratch");
-  }
-  auto reader = keeps_cut_frames ? media::open_with_cut_frames(options.input, plan.reading)
-                                 : media::VideoReader::open(options.input, plan.reading);
+  if (earlier.surveys_aspect) resolve_aspect(options, plan);
+  auto reader = media::VideoReader::open(options.input, plan.reading);
   plan.source = reader->info();
+  if (plan.source.image_folder && !earlier.image_aspect) plan.source.sample_aspect = {1, 1};
   auto* const stream = dynamic_cast<media::StreamReader*>(reader.get());
   const bool holds_audio =
       !media::names_images(options.output) && !media::names_y4m(options.output);
   if (stream != nullptr && holds_audio) stream->refuse_piped_audio();
-  if (earlier.older_images) {
-    keep_older_images(options, plan);
-  } else {
-    plan.writing.named_like = images_with_kept_names(options, plan.source);
-  }
-  auto range = open_range(options, earlier, *reader, plan);
+  if (earlier.image_names) plan.writing.named_like = images_with_kept_names(options, plan.source);
+  auto range = std::make_unique<media::RangedReader>(*reader, options.range, earlier.start);
 
   // A mistake in the output's options is reported before any download or training.
   const Size source{plan.source.width, plan.source.height};
@@ -323,9 +272,6 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   if (run->plan() && !earlier.exist) try_defined_patterns(*models, *run->plan());
   plan.scene = run->scene();
   plan.frames = run->frames();
-  const auto reuses = [&](const auto& each) { return infer::reuses_in_chunks(*each, plan.scene); };
-  plan.older_repeats = earlier.exist && !earlier.reused_repeats && !plan.frames.separate_frames &&
-                       std::ranges::any_of(*models, reuses);
   plan.memory_plan = run->plan() ? run->plan()->record() : earlier.memory_plan;
   announce_size(options.output, plan);
   return {std::move(plan), std::move(reader), std::move(range), std::move(models), std::move(run)};

@@ -33,7 +33,6 @@ struct JobPlan {
   infer::UpscaleSettings frames;
   media::WriterOptions writing;       ///< Includes the resolved codec and thread count.
   std::vector<std::string> warnings;  ///< These have already been logged.
-  bool older_repeats = false;       ///< A release that did not reuse repeated frames began the job.
   std::int64_t excerpt_frames = 0;  ///< The length of `--frames A:B`, if other streams are copied.
 };
 

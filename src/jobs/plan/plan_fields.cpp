@@ -7,7 +7,7 @@
 
 #include "core/files/input_identity.h"
 #include "jobs/resume/begun_models.h"
-#include "jobs/resume/released_fingerprints.h"
+#include "jobs/resume/older_fingerprints.h"
 #include "media/encode/codec_name.h"
 #include "media/file_kind.h"
 #include "media/frame_rate.h"
@@ -69,17 +69,8 @@ const std::vector<PlanField>& plan_fields() {
      .requested = [](Asked) -> Text { return kVideoVersion; }},
     {.key = "photos", .affects = kOfPhoto,
      .requested = [](Asked) -> Text { return kPhotoVersion; }},
-    {.key = "reader",
-     .recorded = [](Planned) -> Text { return "5"; },
-     .adopt = [](const Text& text, EarlierChoices& to) {
-       to.older_reader = text == "1";
-       to.older_selection = text == "1" || text == "2";
-       to.older_numbering = to.older_selection || text == "3";
-       to.older_images = to.older_numbering || text == "4";
-     }},
-    {.key = "duplicate frames",
-     .recorded = [](Planned) -> Text { return "reused"; },
-     .adopt = [](const Text&, EarlierChoices& to) { to.reused_repeats = true; }},
+    {.key = kReaderKey,
+     .recorded = [](Planned) { return std::to_string(kReaderVersion); }},
 
     // The input.
     {.key = kInputPath, .affects = kOfOutput,
@@ -100,8 +91,7 @@ const std::vector<PlanField>& plan_fields() {
        const media::ReaderOptions& reading = a.options.reading;
        return fmt::format("{} {}", reading.filter, static_cast<int>(reading.deinterlace));
      },
-     .resolved = [](Asked, Planned p) { return p.source.filters; },
-     .adopt = [](const Text& text, EarlierChoices& to) { to.filters = text; }},
+     .resolved = [](Asked, Planned p) { return p.source.filters; }},
     {.key = "frame rate", .affects = kOfVideo | kOfStudent,
      .requested = [](Asked a) -> Text {
        const media::Rational rate = a.options.reading.folder_frame_rate;

@@ -38,7 +38,7 @@ Journal::Record journal_record(const FileOptions& options, const JobPlan& plan);
 struct EarlierChoices {
   bool exist = false;
   std::string model;
-  std::string request;  ///< see `JobPlan`; empty up to release 0.7.0
+  std::string request;  ///< see `JobPlan`; may be empty
   std::string device;
   std::string precision;
   std::string decoder_conv;
@@ -47,18 +47,16 @@ struct EarlierChoices {
   std::string memory_plan;
   bool source_colors = true;
   bool separate_frames = false;
-  bool older_reader = false;  ///< see `media::read_as_before`
-  /// Up to release 309a23f0, the aspect ratio came from the first frame, and `--time` started with
-  /// the first frame after its start time instead of the frame on screen.
-  bool older_selection = false;
-  bool older_numbering = false;  ///< up to release 0.9.0; see `media/decode/older_numbering.h`
-  /// Up to release 0.14.0, transparency was dropped, images had square pixels, and an output folder
-  /// was always numbered.
-  bool older_images = false;
-  /// Whether the job reuses the output for repeated frames. Up to release be821bc3, only per-frame
-  /// models did.
-  bool reused_repeats = false;
-  std::string filters;
+
+  // A resumed job may need other values here than a new one.
+  media::ReaderOptions reading;
+  media::RangedReader::Start start = media::RangedReader::Start::frame_on_screen;
+  bool surveys_aspect = true;  ///< If false, the first frame's aspect ratio applies to all.
+  bool image_aspect = true;    ///< If false, the pixels of input images count as square.
+  bool image_names = true;     ///< If false, an output folder is always numbered.
+  bool keep_chunk = false;     ///< If true, the memory plan may not shorten the chunk.
+  bool large_hevc = true;      ///< If false, 8-bit video of any size is H.264 by default.
+  std::string warning;
 };
 
 EarlierChoices adopt_choices(const Journal::Record& record);

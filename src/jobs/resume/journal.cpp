@@ -59,10 +59,6 @@ Journal::Facts facts_of(nlohmann::json json) {
   return json.get<Journal::Facts>();
 }
 
-void remove_passwords(Journal::Facts& facts) {
-  for (auto& [key, value] : facts) value = without_passwords(value);
-}
-
 }  // namespace
 
 fs::path Journal::folder_of(const fs::path& output) {
@@ -90,7 +86,6 @@ Journal::Record Journal::read_stored(const fs::path& folder) {
 Journal::Record Journal::read(const fs::path& folder) {
   Record record = read_stored(folder);
   complete_journal(folder, record.work, record.settled);
-  remove_passwords(record.work);  // Releases up to 0.14.0 stored them.
   return record;
 }
 
@@ -98,7 +93,7 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
                  const InputIdentity& input)
     : folder_(folder), settled_(settled), continues_(is_in(folder)) {
   const fs::path path = folder_ / "journal.json";
-  remove_passwords(work);
+  for (auto& [key, value] : work) value = without_passwords(value);
   if (!continues_) {
     if (!holds_only_parts(folder_)) {
       throw Error(

@@ -15,6 +15,11 @@ inline constexpr const char* kVideoVersion = "1";
 /// The version of photo processing, used like `kVideoVersion`.
 inline constexpr const char* kPhotoVersion = "1";
 
+/// The version of the rules for reading an input, and its key in `Record::settled`. A job keeps the
+/// rules that it began with; see `adopt_older_rules`.
+inline constexpr int kReaderVersion = 5;
+inline constexpr const char* kReaderKey = "reader";
+
 /// The keys of the input's path and `file_stamp`.
 inline constexpr const char* kInputPath = "input";
 inline constexpr const char* kInputStamp = "state of the input";

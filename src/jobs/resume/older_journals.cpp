@@ -1,9 +1,15 @@
 #include "jobs/resume/older_journals.h"
 
-#include <cstdint>
+#include <fmt/format.h>
 
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+
+#include "core/url.h"
 #include "jobs/models.h"
 #include "jobs/resume/journal.h"
+#include "media/decode/older_reading.h"
 #include "oasis/core/device.h"
 
 namespace oasis::jobs {
@@ -60,7 +66,9 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
     if (repeats->second != "1") work["model options"] = "repeat-frames=" + repeats->second;
   }
   // Releases up to 2a1c1b8 took the video's properties from its first frame (reader version 1).
-  settled.try_emplace("reader", "1");
+  settled.try_emplace(kReaderKey, "1");
+  // Releases up to 0.14.0 stored the passwords of URLs.
+  for (auto& [key, value] : work) value = without_passwords(value);
   work.merge(Journal::Facts{{"pictures", "1"},
                             {"strength", "1"},
                             {"frame rate", "25"},
@@ -70,8 +78,29 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
                             {"colour correction", ""}});
 }
 
-std::string released_default_codec(const std::string& today) {
-  return today == "hevc" ? "h264" : today;  // up to 2a1c1b8, 8-bit video was H.264 at any size
+void adopt_older_rules(const FileOptions& options, Journal::Record record,
+                       EarlierChoices& choices) {
+  const long version = std::strtol(record.settled[kReaderKey].c_str(), nullptr, 10);
+  if (version >= kReaderVersion) return;
+  choices.warning = fmt::format(
+      "an earlier version began this job, so it keeps its finished frames and reads the input as "
+      "that version did. To get later corrections, such as keeping transparency, delete {} and "
+      "start from scratch",
+      Journal::folder_of(options.output).string());
+  // Releases up to 0.14.0.
+  choices.reading.transparency = media::Transparency::ignore;
+  choices.image_aspect = choices.image_names = false;
+  if (version <= 3) {  // up to 0.9.0
+    choices.reading.keeps_cut_frames = media::had_cut_frames(options.input);
+  }
+  if (version <= 2) {  // up to 309a23f0
+    choices.start = media::RangedReader::Start::next_frame;
+    choices.surveys_aspect = false;
+  }
+  // Releases up to 2a1c1b8 recorded neither their codec nor their memory plan.
+  if (version <= 1) media::read_as_before(record.work["filters"], choices.reading);
+  choices.large_hevc = !choices.codec.empty();
+  choices.keep_chunk = choices.memory_plan.empty();
 }
 
 }  // namespace oasis::jobs

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <string>
 
 #include "oasis/media/video_reader.h"
@@ -10,6 +11,10 @@ namespace oasis::media {
 /// the size of the first frame, and with one filter chain for the whole video. `filters` is the
 /// `VideoInfo::filters` that the old release recorded.
 void read_as_before(const std::string& filters, ReaderOptions& options);
+
+/// Whether releases up to 0.9.0 also returned the frames that the file's edit list cuts off, as
+/// they did for AV1 before FFmpeg 7.1. It reads only the header.
+bool had_cut_frames(const std::filesystem::path& path);
 
 /// The two parts of `ReaderOptions::filter` after `read_as_before`.
 struct FilterParts {

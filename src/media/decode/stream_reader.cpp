@@ -42,10 +42,9 @@ void decode_on(const std::string& hardware, AVCodecContext& decoder) {
 }  // namespace
 
 StreamReader::StreamReader(const std::string& path, const ReaderOptions& options,
-                           bool keeps_cut_frames, bool judges_alpha)
+                           bool judges_alpha)
     : path_(path),
       options_(options),
-      keeps_cut_frames_(keeps_cut_frames),
       source_(path),
       packet_(new_packet()),
       picture_(new_frame()) {
@@ -222,7 +221,7 @@ bool StreamReader::decode() {
     const int error = avcodec_receive_frame(decoder_.get(), picture_.get());
     if (error == 0) {
       // Up to FFmpeg 6.1, libdav1d returns the frames that an edit list cuts off.
-      if ((picture_->flags & AV_FRAME_FLAG_DISCARD) != 0 && !keeps_cut_frames_) continue;
+      if ((picture_->flags & AV_FRAME_FLAG_DISCARD) != 0 && !options_.keeps_cut_frames) continue;
       if (picture_->decode_error_flags != 0) note_damage("a frame is damaged");
       if (picture_->hw_frames_ctx != nullptr) {
         fetch_picture();
@@ -500,7 +499,7 @@ bool StreamReader::skip(Frame& frame) {
 }
 
 std::int64_t StreamReader::skip_to_entry_point(const FrameRange& range) {
-  if (pictures_ > 0 || !has_picture_ || is_filtered() || keeps_cut_frames_) return 0;
+  if (pictures_ > 0 || !has_picture_ || is_filtered() || options_.keeps_cut_frames) return 0;
   const auto entry = survey_start(path_, source_.file(), range)->entries.before(range, info_);
   if (!entry || entry->packet < packets_) return 0;
   PacketHandle packet = new_packet();

@@ -21,10 +21,9 @@ namespace oasis::media {
 /// The default video stream of a file, decoded by FFmpeg.
 class StreamReader final : public VideoReader {
  public:
-  /// `keeps_cut_frames`: see `had_cut_frames`. Without `judges_alpha`, the alpha channel is decoded
-  /// but not applied, and the file is not searched for whether it is used.
-  StreamReader(const std::string& path, const ReaderOptions& options, bool keeps_cut_frames = false,
-               bool judges_alpha = true);
+  /// Without `judges_alpha`, the alpha channel is decoded but not applied, and the file is not
+  /// searched for whether it is used.
+  StreamReader(const std::string& path, const ReaderOptions& options, bool judges_alpha = true);
 
   const VideoInfo& info() const override { return info_; }
   bool next(Frame& frame) override;
@@ -147,7 +146,6 @@ class StreamReader final : public VideoReader {
 
   std::string path_;
   ReaderOptions options_;
-  bool keeps_cut_frames_;
   PacketReader source_;
   AVStream* stream_ = nullptr;
   CodecHandle decoder_;

@@ -141,32 +141,15 @@ TEST_F(Excerpt, AnOlderJobKeepsTheFramesThatAnEditListCutsOff) {
   // Newer versions of FFmpeg never returned those frames.
   const int released = decoded_frames("in.mp4");
   ASSERT_THAT(released, testing::AnyOf(15, 25));
-  const bool returns_cut_frames = released == 25;
   const std::string job = "in.mp4 out.mkv --scale 1 --codec ffv1 ";
   plan_as_released(job, "0 " + std::to_string(released));
   ASSERT_EQ(infer(job + "--part 1"), 0) << said();
-  EXPECT_EQ(times_said("edit list cuts off"), returns_cut_frames ? 1 : 0) << said();
   ASSERT_EQ(infer(job + "--join"), 0) << said();
   EXPECT_EQ(frame_count("out.mkv"), released);
 
   ASSERT_EQ(infer(job + "--resume --overwrite"), 0) << said();
   EXPECT_EQ(times_said("warning"), 0) << said();
   EXPECT_EQ(frame_count("out.mkv"), 15);
-}
-
-TEST_F(Excerpt, AnOlderJobWarnsIfItsSeekMayHaveMiscounted) {
-  make_clip("whole.mkv",
-            "-f lavfi -i testsrc2=s=64x64:d=4 -g 15 -c:v libx265 -preset ultrafast "
-            "-x265-params log-level=none");
-  make_clip("inside.mkv", "-i whole.mkv -ss 0.2 -c copy -copyinkf");
-  for (const std::string input : {"whole.mkv", "inside.mkv"}) {
-    const std::string job = input + " out.mkv --scale 1 --codec ffv1 --frames 60:62 ";
-    plan_as_released(job, "0 2");
-    infer(job + "--part 1");
-    EXPECT_EQ(times_said("may have miscounted"), input == "inside.mkv" ? 1 : 0) << said();
-    EXPECT_TRUE(exists(folder_ / "out.mkv.part.d/part-1/whole")) << said();
-    remove_all(folder_ / "out.mkv.part.d");
-  }
 }
 
 TEST_F(Excerpt, CrfWarnsWhereItHasNoEffect) {

@@ -76,7 +76,7 @@ TEST_F(GivenPicture, AJobOfAnEarlierReleaseContinuesAsItBegan) {
   journal["settled"].at("reader") = "4";
   write_file("out.mkv.part.d/journal.json", journal.dump());
   ASSERT_EQ(infer("in out.mkv --codec ffv1 --part 1"), 0) << said();
-  EXPECT_EQ(times_said("an earlier version began this job"), 2) << said();
+  EXPECT_EQ(times_said("an earlier version began this job"), 1) << said();
   ASSERT_EQ(infer("in out.mkv --codec ffv1 --join"), 0) << said();
   EXPECT_EQ(stream_entry("out.mkv", "sample_aspect_ratio"), "1:1");
 }

@@ -77,16 +77,6 @@ TEST_F(StandingSlides, AreTheSameInPartsAndOnSeveralDevices) {
   EXPECT_EQ(frame_hashes("two.mkv"), frame_hashes("whole.mkv"));
 }
 
-TEST_F(StandingSlides, JoiningTheirPartsFromAnEarlierReleaseWarns) {
-  const std::string job = "out.mkv --model oasis-tiny ";
-  for (const std::string step : {"--plan 1", "--part 1"}) {
-    ASSERT_EQ(upscale(job + step), 0) << said();
-  }
-  ASSERT_EQ(shell("sed -i '/duplicate frames/d' out.mkv.part.d/journal.json"), 0);
-  ASSERT_EQ(upscale(job + "--join"), 0) << said();
-  EXPECT_NE(said().find("repeated frames may flicker"), std::string::npos) << said();
-}
-
 TEST_F(StandingSlides, AreTheSameWhenAStabilisedChainResumes) {
   const std::string options = " --model oasis-small+oasis-student --resume --part-frames 6";
   const std::string job = "out.mkv" + options;

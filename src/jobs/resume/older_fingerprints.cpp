@@ -1,4 +1,4 @@
-#include "jobs/resume/released_fingerprints.h"
+#include "jobs/resume/older_fingerprints.h"
 
 #include <fmt/format.h>
 
