@@ -63,21 +63,11 @@ oasis_library(metrics TENSORS DEPS oasis_losses oasis_flow oasis_nn oasis_checkp
 oasis_library(convert TENSORS GLUE DEPS oasis_metrics oasis_catalogue oasis_model oasis_checkpoint oasis_core)
 if(OASIS_WITH_MEDIA)
   oasis_library(infer TENSORS GLUE DEPS oasis_catalogue oasis_flow oasis_model oasis_media oasis_core PRIVATE_DEPS opencv_core opencv_imgproc)
-  oasis_library(jobs TENSORS GLUE DEPS oasis_infer oasis_catalogue oasis_model oasis_media oasis_core PRIVATE_DEPS oasis_report
-                nlohmann_json::nlohmann_json)
-  # Checked by every build. A new commit recompiles only this file.
-  set(commit_source ${PROJECT_BINARY_DIR}/generated/jobs/source_commit.cpp)
-  add_custom_target(oasis_source_commit BYPRODUCTS ${commit_source} COMMENT "Checking the Git commit" VERBATIM
-                    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
-                            -P ${PROJECT_SOURCE_DIR}/cmake/SourceCommit.cmake)
-  set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-  target_sources(oasis_jobs PRIVATE ${commit_source})
-  add_dependencies(oasis_jobs oasis_source_commit)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS eval/iqa/helper.py)
   file(READ eval/iqa/helper.py text) # embedded, so that no installation can lack it or run another file
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/eval/iqa/helper_text.h @ONLY
        CONTENT "#pragma once\nnamespace oasis::eval {\ninline constexpr const char* kIqaHelperText = R\"py(@text@)py\";\n}\n")
-  oasis_library(eval TENSORS DEPS oasis_data oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
+  oasis_library(eval TENSORS DEPS oasis_data oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
                 oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc opencv_video
                 GLUE EXCEPT frame_stream metrics/ewarp)
 endif()
@@ -107,6 +97,16 @@ if(OASIS_WITH_CUDA AND nccl_headers)
   target_include_directories(oasis_train_device SYSTEM PRIVATE ${nccl_headers})
 endif()
 if(OASIS_WITH_MEDIA)
+  oasis_library(jobs TENSORS GLUE DEPS oasis_infer oasis_catalogue oasis_model oasis_media oasis_core PRIVATE_DEPS oasis_report
+                nlohmann_json::nlohmann_json)
+  # Checked by every build. A new commit recompiles only this file.
+  set(commit_source ${PROJECT_BINARY_DIR}/generated/jobs/source_commit.cpp)
+  add_custom_target(oasis_source_commit BYPRODUCTS ${commit_source} COMMENT "Checking the Git commit" VERBATIM
+                    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
+                            -P ${PROJECT_SOURCE_DIR}/cmake/SourceCommit.cmake)
+  set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+  target_sources(oasis_jobs PRIVATE ${commit_source})
+  add_dependencies(oasis_jobs oasis_source_commit)
   oasis_library(distill TENSORS GLUE DEPS oasis_jobs oasis_train oasis_infer oasis_core)
 endif()
 set(bench_deps oasis_train oasis_model oasis_nn)

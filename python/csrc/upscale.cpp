@@ -18,15 +18,15 @@
 #include "core/precision.h"
 #include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/default_precision.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 #include "oasis/core/log.h"
 
 namespace oasis::python {
 namespace {
 
-jobs::UpscaleRequest request_of(std::optional<std::int64_t> chunk,
+infer::UpscaleRequest request_of(std::optional<std::int64_t> chunk,
                                 const std::vector<std::int64_t>& tile) {
-  jobs::UpscaleRequest request;
+  infer::UpscaleRequest request;
   request.scene.ahead = true;
   if (chunk) {
     TORCH_CHECK_VALUE(*chunk % 4 == 1, "chunk must be of the form 4n+1, such as 33, not ", *chunk);
@@ -79,7 +79,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
     const c10::InferenceMode ordinary_tensors(false);
     read_argument("model", [&] {
       options_ = {device, dtype ? *dtype : jobs::default_precision(name, {}, device)};
-      models_ = jobs::open_models(jobs::find_models(name), options_);
+      models_ = infer::open_models(infer::find_models(name), options_);
     });
   }
 
@@ -100,9 +100,9 @@ class LoadedUpscaler : public torch::CustomClassHolder {
   }
 
  private:
-  at::Tensor run(const at::Tensor& frames, jobs::UpscaleRequest request) const {
+  at::Tensor run(const at::Tensor& frames, infer::UpscaleRequest request) const {
     const std::int64_t count = frames.size(0), height = frames.size(2), width = frames.size(3);
-    const std::int64_t scale = jobs::UpscaleRun(models_, request).scenes().scale();
+    const std::int64_t scale = infer::UpscaleRun(models_, request).scenes().scale();
     request.frames.output = {.width = scale * width, .height = scale * height};
     const at::Tensor result = at::empty({count, 3, scale * height, scale * width}, at::kFloat);
 
@@ -117,13 +117,13 @@ class LoadedUpscaler : public torch::CustomClassHolder {
     const auto write = [&](const media::Frame& frame) {
       end = std::ranges::copy(frame.rgb, end).out;
     };
-    jobs::UpscaleRun(models_, request, {.frame = {width, height}, .frames = count})
+    infer::UpscaleRun(models_, request, {.frame = {width, height}, .frames = count})
         .run(media::rgb_source(next), media::rgb_sink(write));
     return result;
   }
 
   model::LoadOptions options_;
-  jobs::Models models_;
+  infer::Models models_;
   std::mutex mutex_;  ///< lets only one call at a time use the models
 };
 

@@ -12,7 +12,7 @@
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "distill/distillation_run.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "jobs/resume/journal.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -44,10 +44,10 @@ void write_record(const fs::path& folder, const Record& record) {
 }
 
 /// Returns the fingerprint of everything that a student depends on, except its time budget.
-jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job,
+infer::Fingerprint student_fingerprint(const jobs::DistillationJob& job,
                                       const std::string& identity) {
   const std::string teacher = fmt::format("teacher {}\n", identity);
-  jobs::Fingerprint facts = job.fingerprint;
+  infer::Fingerprint facts = job.fingerprint;
   facts.request = short_hash(teacher);
   facts.version1.insert(0, teacher);
   if (!facts.released.empty()) facts.released.insert(0, teacher);
@@ -72,12 +72,12 @@ bool is_teachers_work(const jobs::DistillationJob& job, const std::string& teach
 
 /// Whether the folder `student` exists and matches the fingerprint. Throws if it does not match and
 /// may not be overwritten; a folder without a record is never overwritten.
-bool has_learned(const fs::path& student, const jobs::Fingerprint& facts,
+bool has_learned(const fs::path& student, const infer::Fingerprint& facts,
                  const catalogue::SettingsHash& settings, bool overwrite) {
   if (!fs::exists(student)) return false;
   const std::string before = read_record(student).facts;
   const bool matches = facts.matches(before);
-  if (matches && settings.accepts(jobs::settings_of_mark(before), "delete " + student.string())) {
+  if (matches && settings.accepts(infer::settings_of_mark(before), "delete " + student.string())) {
     return true;
   }
   if (overwrite && !before.empty()) return false;
@@ -95,9 +95,9 @@ std::string distill_video(const jobs::DistillationJob& job, const LikeOptions& l
     throw Error(ExitCode::usage, "--like: a pipe cannot be read twice; pass a file");
   }
   if (is_teachers_work(job, like.teacher)) return like.teacher;
-  const auto teacher = jobs::find_models(like.teacher, job.denoise);
+  const auto teacher = infer::find_models(like.teacher, job.denoise);
   const catalogue::SettingsHash settings(teacher);
-  const jobs::Fingerprint facts = student_fingerprint(job, jobs::model_identity(teacher));
+  const infer::Fingerprint facts = student_fingerprint(job, infer::model_identity(teacher));
   const fs::path student = name_beside(job.output, ".student");
   if (has_learned(student, facts, settings, job.writing.overwrite)) {
     log::info("reusing {}, already distilled on this video from {}", student.string(),

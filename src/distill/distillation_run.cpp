@@ -140,7 +140,7 @@ std::shared_ptr<const data::SampleSource> DistillationRun::samples(const fs::pat
                                   teacher_.scale()});
 }
 
-double DistillationRun::model_seconds(const jobs::Models& models) const {
+double DistillationRun::model_seconds(const infer::Models& models) const {
   try {
     return jobs::seconds_per_frame(models, job_.request.scene, size_) *
            static_cast<double>(frames_);
@@ -150,7 +150,7 @@ double DistillationRun::model_seconds(const jobs::Models& models) const {
   }
 }
 
-double DistillationRun::rehearse(const jobs::Models& student) {
+double DistillationRun::rehearse(const infer::Models& student) {
   constexpr double margin = 1.1;      // safety factor, in case the estimate is too low
   constexpr double finishing = 0.02;  // fraction of the time limit for the last validation
   const double seconds = jobs::rehearse(job_, student, frames_) * static_cast<double>(frames_);
@@ -164,7 +164,7 @@ LearningPlan DistillationRun::plan() {
   start->save(start_folder(), {start->trained().begin(), start->trained().end()}, {},
               "before it learned");
   set_student_scale(start_folder(), teacher_.scale());
-  const jobs::Models student = open_student();
+  const infer::Models student = open_student();
   const train::TrainConfig config = settings(LearningPlan(), start_folder());
   const std::int64_t side = patches_.side + 2 * patches_.margin;
   const jobs::Size patch{std::min(side, size_.width), std::min(side, size_.height)};
@@ -203,7 +203,7 @@ LearningPlan DistillationRun::plan() {
 void DistillationRun::resume() {
   const std::optional<double> within = job_.deadline.within;
   if (!within) return;
-  const jobs::Models student = open_student();
+  const infer::Models student = open_student();
   model_seconds(student);  // warm-up run before the timing
   const double seconds = rehearse(student);
   if (!job_.deadline.is_within(seconds)) return;
@@ -211,9 +211,9 @@ void DistillationRun::resume() {
             format_duration(seconds));
 }
 
-jobs::Models DistillationRun::open_student() const {
+infer::Models DistillationRun::open_student() const {
   const model::LoadOptions& loading = job_.loading;
-  return jobs::open_models({start_folder()}, {device_, loading.precision, {}, loading.others});
+  return infer::open_models({start_folder()}, {device_, loading.precision, {}, loading.others});
 }
 
 std::vector<Patch> DistillationRun::find_patches() const {

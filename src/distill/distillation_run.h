@@ -52,13 +52,13 @@ class DistillationRun {
   std::shared_ptr<const data::SampleSource> samples(const std::filesystem::path& folder,
                                                     const train::TrainConfig& config,
                                                     bool augmented) const;
-  jobs::Models open_student() const;
+  infer::Models open_student() const;
   /// Returns the estimated seconds of inference on the whole video, without decoding and encoding;
   /// infinity if `models` do not fit in memory.
-  double model_seconds(const jobs::Models& models) const;
+  double model_seconds(const infer::Models& models) const;
   /// Returns the estimated seconds for upscaling the video with the student, including the encoder,
   /// and sets `reserve_` from them.
-  double rehearse(const jobs::Models& student);
+  double rehearse(const infer::Models& student);
   std::vector<Patch> find_patches() const;
   data::TrainingSample enlarge(const Patch& patch) const;
 

@@ -9,7 +9,7 @@
 
 #include "core/precision.h"
 #include "infer/scene_driver.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 #include "oasis/core/error.h"
 
 namespace oasis::distill {
@@ -26,17 +26,17 @@ at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
 
 ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
                               std::optional<double> denoise) {
-  const auto folders = jobs::find_models(name, denoise);
-  const auto models = std::make_shared<jobs::Models>(
-      jobs::open_models(folders, {device, precision_from("", device)}));
-  jobs::UpscaleRequest request;
+  const auto folders = infer::find_models(name, denoise);
+  const auto models = std::make_shared<infer::Models>(
+      infer::open_models(folders, {device, precision_from("", device)}));
+  infer::UpscaleRequest request;
   request.scene.stabilise = false;
   const auto run =
-      std::make_shared<jobs::UpscaleRun>(*models, request, infer::PlanRequest{.quiet = true});
+      std::make_shared<infer::UpscaleRun>(*models, request, infer::PlanRequest{.quiet = true});
   const bool frames_alone =
       models->front()->rules().frames_alone && models->back()->rules().frames_alone;
   return {models,
-          {jobs::model_identity(folders), frames_alone,
+          {infer::model_identity(folders), frames_alone,
            [models, run](const at::Tensor& lq) { return enlarge(run->scenes(), lq); },
            catalogue::SettingsHash(folders)}};
 }

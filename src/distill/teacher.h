@@ -7,21 +7,21 @@
 #include <optional>
 #include <string>
 
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "train/media/training_samples.h"
 
 namespace oasis::distill {
 
 /// A model that upscales clips without stabilising them.
 struct ClipTeacher {
-  std::shared_ptr<const jobs::Models> models;
+  std::shared_ptr<const infer::Models> models;
   train::Teacher clips;  ///< `enlarge` upscales by `scale()`
 
   std::int64_t scale() const { return models->back()->scale(); }
 };
 
 /// Opens any model that `oasis-infer --model` accepts, and downloads it if necessary. For
-/// `denoise`, see `jobs::find_models`. Throws `oasis::Error` if the model cannot be used.
+/// `denoise`, see `infer::find_models`. Throws `oasis::Error` if the model cannot be used.
 ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
                               std::optional<double> denoise = {});
 

@@ -4,9 +4,9 @@
 #include <optional>
 
 #include "jobs/deadline.h"
-#include "jobs/plan/fingerprint.h"
+#include "infer/run/fingerprint.h"
 #include "jobs/size_request.h"
-#include "jobs/upscale_request.h"
+#include "infer/run/upscale_request.h"
 #include "oasis/media/frame_range.h"
 
 namespace oasis::jobs {
@@ -20,11 +20,11 @@ struct DistillationJob {
   SizeRequest size;
   model::LoadOptions loading;
   std::optional<double> denoise;  ///< The teacher's denoising strength.
-  UpscaleRequest request;
+  infer::UpscaleRequest request;
   media::WriterOptions writing;
   bool resume = false;
   Deadline deadline;
-  Fingerprint fingerprint;  ///< Covers all that the student depends on, except its teacher.
+  infer::Fingerprint fingerprint;  ///< Covers all that the student depends on, except its teacher.
 };
 
 }  // namespace oasis::jobs

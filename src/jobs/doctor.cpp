@@ -34,7 +34,7 @@ extern "C" {
 #include "core/threads.h"
 #include "frame_ops/custom_kernels.h"
 #include "infer/clip_upscaler.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "jobs/plan/default_precision.h"
 #include "jobs/source_commit.h"
 #include "oasis/core/device.h"
@@ -79,7 +79,7 @@ std::string try_encoder(const std::filesystem::path& folder, const std::string& 
 
 /// Upscales a clip of noisy waves with each model, and returns all output values on the CPU. The
 /// frames only permute the colour channels, since CPU and GPU estimate motion differently.
-at::Tensor upscale_texture(const Models& models) {
+at::Tensor upscale_texture(const infer::Models& models) {
   std::vector<at::Tensor> results;
   for (const auto& model : models) {
     const std::int64_t frames = model->rules().frame_step + 1;
@@ -91,14 +91,14 @@ at::Tensor upscale_texture(const Models& models) {
   return at::cat(results);
 }
 
-std::string compare_with_cpu(const std::string& name, const Models& models, at::ScalarType dtype) {
+std::string compare_with_cpu(const std::string& name, const infer::Models& models, at::ScalarType dtype) {
   // The CPU holds the weights in fp32, and needs room for repacked copies and activations.
   const auto weights = static_cast<double>(claim_gpu_memory(models[0]->device()).allocated);
   const double needed = 1.5 * weights * (dtype == at::kFloat ? 1 : 2) + 1e9;
   if (needed > static_cast<double>(available_memory())) {
     return fmt::format("skipped: it needs {:.1f} GB of RAM", needed / 1e9);
   }
-  const auto error = upscale_texture(models) - upscale_texture(open_models(find_models(name), {}));
+  const auto error = upscale_texture(models) - upscale_texture(infer::open_models(infer::find_models(name), {}));
   const double rms = 255 * error.square().mean().sqrt().item<double>();
   const double limit = dtype == at::kBFloat16 ? 3 : 1;
   if (!(rms <= limit)) {  // also for NaN
@@ -115,7 +115,7 @@ std::string try_model(const std::string& name, const std::string& device_name,
   set_tf32_for(precision_name);
   const c10::InferenceMode no_gradients;
   std::string text;
-  const Models models = open_models(find_models(name), {device, precision});
+  const infer::Models models = infer::open_models(infer::find_models(name), {device, precision});
   for (const auto& model : models) {
     infer::ClipUpscaler clips(*model, {});
     const std::int64_t frames = model->rules().frame_step + 1;
@@ -225,7 +225,7 @@ bool check_installation(const std::string& model, const std::string& device,
     }
   }
   const std::string name = model.empty() ? "oasis-small-v3" : model;
-  for (const std::string& part : names_in(name)) good = report_model(part) && good;
+  for (const std::string& part : infer::names_in(name)) good = report_model(part) && good;
   return report("inference", [&] { return try_model(name, device, precision); }) && good;
 }
 

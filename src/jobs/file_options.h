@@ -8,7 +8,7 @@
 #include "jobs/batch/shard.h"
 #include "jobs/model_choice/model_request.h"
 #include "jobs/size_request.h"
-#include "jobs/upscale_request.h"
+#include "infer/run/upscale_request.h"
 #include "oasis/infer/upscaler.h"
 #include "oasis/media/frame_range.h"
 #include "oasis/media/video_reader.h"
@@ -30,7 +30,7 @@ struct VideoShard {
 
 /// What the user requested. No job changes it: `plan_video` resolves what it leaves open into a
 /// `JobPlan`. An option that affects the output needs a row in plan/plan_fields.cpp.
-struct FileOptions : UpscaleRequest {
+struct FileOptions : infer::UpscaleRequest {
   std::filesystem::path input;
   std::filesystem::path output;
   ModelRequest model;

@@ -135,7 +135,7 @@ nlohmann::ordered_json data_uris_of(const Clip& clip, const fs::path& folder) {
 class ModelView {
  public:
   ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& video)
-      : models_(open_models(find_models(name, takes_denoise(name) ? options.denoise : std::nullopt),
+      : models_(infer::open_models(infer::find_models(name, infer::takes_denoise(name) ? options.denoise : std::nullopt),
                             loading_of(options))),
         run_(models_, request_for(options, video), {.frames = kClipFrames, .quiet = true}),
         source_{video.width, video.height} {
@@ -173,7 +173,7 @@ class ModelView {
   }
 
  private:
-  static UpscaleRequest request_for(UpscaleRequest request, const media::VideoInfo& video) {
+  static infer::UpscaleRequest request_for(infer::UpscaleRequest request, const media::VideoInfo& video) {
     request.frames.color = video.color;
     request.frames.to_sdr = video.color.is_hdr();
     return request;
@@ -181,8 +181,8 @@ class ModelView {
 
   std::int64_t scale() const { return models_.back()->scale(); }
 
-  const Models models_;
-  UpscaleRun run_;
+  const infer::Models models_;
+  infer::UpscaleRun run_;
   const Size source_;
   Size input_;  ///< The model's input size for a whole frame.
   double frame_seconds_ = 0;
@@ -272,7 +272,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
       models.push_back({{"name", name},
                         {"seconds", model.whole_frame_seconds(fraction) * frames},
                         {"pictures", std::move(images)}});
-      if (options.denoise && takes_denoise(name)) {
+      if (options.denoise && infer::takes_denoise(name)) {
         models.back()["options"] =
             std::vector<std::string>{"--denoise", fmt::format("{}", *options.denoise)};
       }

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <regex>
 
+#include "infer/run/upscale_request.h"
 #include "oasis/core/error.h"
 
 namespace oasis::jobs {
@@ -124,13 +125,9 @@ Size photo_size(Size source, const SizeRequest& request, std::int64_t model_scal
   return checked_size(source, request, model_scale, 1, kLargestPhotoSide);
 }
 
-Size divided_up(Size size, std::int64_t divisor) {
-  return {(size.width + divisor - 1) / divisor, (size.height + divisor - 1) / divisor};
-}
-
 Size network_input(Size source, Size output, const SizeRequest& request, std::int64_t model_scale) {
   if (!request.prescale) return source;
-  const Size size = divided_up(output, model_scale);
+  const Size size = infer::divided_up(output, model_scale);
   return {std::min(size.width, source.width), std::min(size.height, source.height)};
 }
 

@@ -40,9 +40,6 @@ Size output_size(Size source, const SizeRequest& request, std::int64_t model_sca
 /// Like `output_size` for a photo, whose sides may be longer.
 Size photo_size(Size source, const SizeRequest& request, std::int64_t model_scale);
 
-/// Both sides divided by `divisor`, rounded up.
-Size divided_up(Size size, std::int64_t divisor);
-
 /// Returns the size of the model's input frames. With `prescale` they are downscaled, never
 /// upscaled, so that the model's result has the size of `output`.
 Size network_input(Size source, Size output, const SizeRequest& request, std::int64_t model_scale);

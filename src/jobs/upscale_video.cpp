@@ -88,7 +88,7 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
                             "restore them, or {}",
                             video.plan.model, redo));
   }
-  warn_of_changed_program(journal.settled(kModelProgram), redo);
+  infer::warn_of_changed_program(journal.settled(kModelProgram), redo);
   return journal;
 }
 
@@ -133,7 +133,7 @@ FileReport announce_plan(const FileOptions& options, const PlannedVideo& video,
   FileReport report{options.input,
                     options.output,
                     shared.models.description(),
-                    device_names(plan.loading),
+                    infer::device_names(plan.loading),
                     precision_name(plan.loading.precision),
                     codec,
                     source};

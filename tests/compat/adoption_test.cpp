@@ -2,7 +2,7 @@
 // own folder when it is resumed.
 #include <gmock/gmock.h>
 
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "released.h"
 
 namespace oasis::compat {
@@ -56,7 +56,7 @@ TEST_P(Adoption, AChangedOrMissingStartNamesTheCheckpointThatStillMatches) {
 // release rebuilt from it.
 TEST_P(Adoption, ACheckpointKeepsTheIdentityThatTheReleaseRecorded) {
   const auto identity = [](const char* name) {
-    return jobs::model_identity(jobs::find_models(kept(name)));
+    return infer::model_identity(infer::find_models(kept(name)));
   };
   EXPECT_EQ(identity("run/checkpoints/step-00000002"), identity("run/model"));
 }

@@ -202,7 +202,7 @@ TEST_F(DistillVideo, AStudentOfAnotherScaleStartsFromTheResampledNetwork) {
   set_student_scale(x2, 2);
   const at::Tensor lq = at::rand({3, 1, 12, 12}) / 4;
   const auto image = [&](const fs::path& folder) {
-    const auto models = jobs::open_models({folder}, {});
+    const auto models = infer::open_models({folder}, {});
     return models.back()->upscale(lq.unsqueeze(0))[0];
   };
   EXPECT_TRUE(at::allclose(image(x2), at::avg_pool2d(image(shipped_student()), 2), 0, 1e-3));

@@ -253,8 +253,8 @@ TEST(NoiseLevel, IsTheDeviationOfWhiteNoise) {
 }
 
 TEST(OpenModels, RefusesThemInTheWrongOrder) {
-  EXPECT_THROW(open_models(find_models("bicubic+oasis-tiny"), {}), Error);
-  EXPECT_EQ(open_models(find_models("oasis-tiny+bicubic"), {}).size(), 2U);
+  EXPECT_THROW(infer::open_models(infer::find_models("bicubic+oasis-tiny"), {}), Error);
+  EXPECT_EQ(infer::open_models(infer::find_models("oasis-tiny+bicubic"), {}).size(), 2U);
 }
 
 }  // namespace

@@ -22,7 +22,7 @@
 #include "jobs/plan/default_precision.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/size_request.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 #include "media/pixel_aspect.h"
 #include "media/stream_address.h"
 #include "model/family.h"
@@ -137,7 +137,7 @@ Json measure_film(const FilmOptions& options) {
                                                ? jobs::default_precision(options.model, {}, device)
                                                : precision_from(options.precision, device)};
   set_tf32_for(options.precision);
-  const auto devices = jobs::devices_of(loading);
+  const auto devices = infer::devices_of(loading);
   const auto shares =
       infer::share_threads(options.threads, !model::family_without_files(options.model), devices);
   set_threads(shares.model);
@@ -153,11 +153,11 @@ Json measure_film(const FilmOptions& options) {
   media::RangedReader frames(*reader, options.range);
 
   Seconds network = 0, scenes = 0, colors = 0;
-  const auto folders = jobs::find_models(options.model);
-  jobs::Models models = jobs::open_models(folders, loading);
+  const auto folders = infer::find_models(options.model);
+  infer::Models models = infer::open_models(folders, loading);
   for (auto& model : models) model = std::make_unique<TimedNetwork>(std::move(model), network);
 
-  jobs::UpscaleRequest request;
+  infer::UpscaleRequest request;
   request.scene.ahead = true;
   infer::UpscaleSettings& settings = request.frames;
   settings.color = info.color;
@@ -179,7 +179,7 @@ Json measure_film(const FilmOptions& options) {
   Progress progress("measuring", "frames", frames.expected_frames());
   const media::NativeSource source = media::native_source(*reader, frames);
   const media::NativeSink sink = media::native_sink(*writer);
-  jobs::UpscaleRun job(models, request, {.yuv_bytes = sink.layout ? sink.layout->bytes() : 0});
+  infer::UpscaleRun job(models, request, {.yuv_bytes = sink.layout ? sink.layout->bytes() : 0});
   TimedScenes timed(job.scenes(), scenes);
   StageThread reader_thread, model_thread, writer_thread;
   const double decoded_before = seconds_of(decoders);
@@ -229,7 +229,7 @@ Json measure_film(const FilmOptions& options) {
   const double model_ms = model_thread.own_ms_per_frame();
   const double writer_ms = writer_thread.own_ms_per_frame();
   const int cores = cpu_count();
-  return {{"model", jobs::describe(models, folders)},
+  return {{"model", infer::describe(models, folders)},
           {"frames", run.frames},
           {"output_size", {width, height}},
           {"wall_seconds", wall},

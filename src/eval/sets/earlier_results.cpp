@@ -18,7 +18,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// The upscaled clips may have been deleted, so only the results file shows whose scores these are.
-bool holds_other_results(const fs::path& file, const jobs::ModelRecord& model) try {
+bool holds_other_results(const fs::path& file, const infer::ModelRecord& model) try {
   if (std::error_code error; !fs::is_regular_file(file, error)) return false;
   auto versions = read_results(file).versions;
   const std::string settings = versions["model_settings"];
@@ -31,7 +31,7 @@ bool holds_other_results(const fs::path& file, const jobs::ModelRecord& model) t
 }  // namespace
 
 void set_other_results_aside(const fs::path& output, const std::vector<ListedSet>& sets,
-                             const jobs::ModelRecord& model) {
+                             const infer::ModelRecord& model) {
   std::set<std::string> names;
   for (const ListedSet& set : sets) names.insert(set.name);
   std::ifstream summary(output / "summary.csv");

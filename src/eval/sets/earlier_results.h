@@ -12,7 +12,7 @@ namespace oasis::eval {
 /// SET.json and SET.csv of `sets` and of the sets in summary.csv, and summary.csv itself. Throws
 /// `oasis::Error` if a file cannot be moved.
 void set_other_results_aside(const std::filesystem::path& output,
-                             const std::vector<ListedSet>& sets, const jobs::ModelRecord& model);
+                             const std::vector<ListedSet>& sets, const infer::ModelRecord& model);
 
 /// Releases up to 0.14.0 stored the output for a clip such as GT/calendar under that whole name.
 /// This gives such outputs in `folder` their present names, so that they are reused or replaced.

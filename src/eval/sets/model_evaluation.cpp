@@ -59,7 +59,7 @@ std::vector<ListedSet> list_sets(const ModelEvaluation& job) {
 }
 
 std::pair<SetResult, ExitCode> score_set(const ListedSet& set, UpscaledSet upscaled,
-                                         const jobs::ModelRecord& model,
+                                         const infer::ModelRecord& model,
                                          const EvaluationOptions& options,
                                          const ClipDone& clip_done) {
   Evaluation done = evaluate(upscaled.pairs, options, clip_done);
@@ -96,7 +96,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   const std::vector<ListedSet> sets = list_sets(job);
 
   std::vector<UpscaledSet> upscaled;
-  jobs::ModelRecord identity;
+  infer::ModelRecord identity;
   {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();

@@ -34,7 +34,7 @@ std::vector<ListedSet> list_sets(const ModelEvaluation& job);
 
 /// Scores the outputs of `model` for a set. Also returns the `metrics_exit_code`.
 std::pair<SetResult, ExitCode> score_set(
-    const ListedSet& set, UpscaledSet upscaled, const jobs::ModelRecord& model,
+    const ListedSet& set, UpscaledSet upscaled, const infer::ModelRecord& model,
     const EvaluationOptions& options, const ClipDone& clip_done = [] {});
 
 /// Writes SET.json and SET.csv into `folder`.

@@ -176,7 +176,7 @@ std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::run(
     QuietWork quiet;
     std::vector<UpscaledSet> upscaled(indices.size());
     std::optional<SetUpscaler> upscaler(std::in_place, make_model(), job_.model, options_);
-    const jobs::ModelRecord model = upscaler->identity();
+    const infer::ModelRecord model = upscaler->identity();
     for (std::size_t n = 0; n < indices.size(); ++n) {
       const Set& set = sets_[indices[n]];
       all[n].problem = find_changed_clip(set.files);
@@ -215,7 +215,7 @@ std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::run(
 }
 
 RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet upscaled,
-                                                     const jobs::ModelRecord& model,
+                                                     const infer::ModelRecord& model,
                                                      const ClipDone& clip_done) const {
   EvaluationOptions options = options_;
   options.checked = CheckedClips::none;  // `plan` has checked the LQ clips.

@@ -57,7 +57,7 @@ class RepeatedEvaluation {
                           const std::vector<std::size_t>& indices);
 
  private:
-  Scores score(const Set& set, UpscaledSet upscaled, const jobs::ModelRecord& model,
+  Scores score(const Set& set, UpscaledSet upscaled, const infer::ModelRecord& model,
                const ClipDone& clip_done) const;
 
   ModelEvaluation job_;

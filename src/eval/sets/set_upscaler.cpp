@@ -14,8 +14,7 @@
 #include "eval/clip_evaluation.h"
 #include "eval/frame_stream.h"
 #include "infer/output_frame.h"
-#include "jobs/size_request.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 #include "media/file_kind.h"
 #include "media/result_mark.h"
 #include "model/full_size_model.h"
@@ -84,8 +83,8 @@ std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
 /// Returns how many frames of `work` the file at `output` holds: 0, a count, or `kWholeClip`.
 /// Throws if it is not an unmodified output of oasis-eval, because such a file must not be
 /// replaced.
-std::int64_t finished_frames(const fs::path& output, jobs::Fingerprint work,
-                             const jobs::ModelRecord& model) {
+std::int64_t finished_frames(const fs::path& output, infer::Fingerprint work,
+                             const infer::ModelRecord& model) {
   if (!fs::exists(fs::symlink_status(output))) return 0;
   const std::string found = fs::is_symlink(output) ? "" : media::stored_fingerprint(output);
   if (found.empty()) {
@@ -100,11 +99,11 @@ std::int64_t finished_frames(const fs::path& output, jobs::Fingerprint work,
     work.options += fmt::format("{}{}", kCutAt, frames);
   }
   if (!work.matches(found) ||
-      !model.settings.accepts(jobs::settings_of_mark(found), "pass --fresh")) {
+      !model.settings.accepts(infer::settings_of_mark(found), "pass --fresh")) {
     log::info("{} is from another input, model or settings; replacing it", output.string());
     return 0;
   }
-  if (model.program.empty() || model.program == jobs::program_of_mark(found)) return frames;
+  if (model.program.empty() || model.program == infer::program_of_mark(found)) return frames;
   static std::atomic_bool said = false;
   if (!said.exchange(true)) {
     log::info(
@@ -122,25 +121,25 @@ ClipSizes plan_clip_sizes(Size lq, Size gt, std::int64_t scale, bool takes_full_
       gt != Size{} && largest_difference(scaled_by(lq, nearest), gt) <= kMaxProtocolCrop;
   const std::int64_t factor = fits ? nearest : scale;
   const bool downscales = factor == 1 && !takes_full_size;
-  return {lq, downscales ? jobs::divided_up(lq, scale) : lq, scaled_by(lq, factor)};
+  return {lq, downscales ? infer::divided_up(lq, scale) : lq, scaled_by(lq, factor)};
 }
 
 SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
     : model_(std::move(settings)), evaluation_(std::move(evaluation)) {
   const model::LoadOptions& loading = model_.loading;
-  const auto folders = jobs::find_models(model_.name);
+  const auto folders = infer::find_models(model_.name);
   const infer::SceneSettings& scene = model_.scene;
-  models_ = jobs::open_models(folders, loading);
+  models_ = infer::open_models(folders, loading);
   inspect_models();
   identity_.settings = catalogue::SettingsHash(folders);
   identity_.program = model::user_code_hash(folders);
   identity_.text = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
-                               jobs::model_identity(folders), precision_name(loading.precision),
+                               infer::model_identity(folders), precision_name(loading.precision),
                                scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
                                scene.overlap, model_.tile.width, model_.tile.height);
   if (loading.direct_convolution) identity_.text += ", decoder-conv direct";
-  log::info("upscaling with {} on {}", jobs::describe(models_, folders),
-            jobs::device_names(loading));
+  log::info("upscaling with {} on {}", infer::describe(models_, folders),
+            infer::device_names(loading));
 }
 
 SetUpscaler::SetUpscaler(std::unique_ptr<model::ClipModel> model, ModelSettings settings,
@@ -152,15 +151,15 @@ SetUpscaler::SetUpscaler(std::unique_ptr<model::ClipModel> model, ModelSettings 
 }
 
 void SetUpscaler::inspect_models() {
-  scale_ = jobs::UpscaleRun(models_, model_).scenes().scale();
+  scale_ = infer::UpscaleRun(models_, model_).scenes().scale();
   if (auto restorer = models_.size() == 1 ? model::at_full_size(*models_.front()) : nullptr) {
     full_size_.push_back(std::move(restorer));
   }
 }
 
-jobs::UpscaleRun SetUpscaler::make_run(const ClipSizes& sizes, const media::VideoInfo& lq,
+infer::UpscaleRun SetUpscaler::make_run(const ClipSizes& sizes, const media::VideoInfo& lq,
                                        bool quiet) const {
-  jobs::UpscaleRequest request = model_;
+  infer::UpscaleRequest request = model_;
   request.scene.ahead = true;
   request.frames.output = sizes.output;
   const bool full_size = runs_at_full_size(sizes);
@@ -168,7 +167,7 @@ jobs::UpscaleRun SetUpscaler::make_run(const ClipSizes& sizes, const media::Vide
   return {full_size ? full_size_ : models_,
           request,
           {.frame = sizes.network,
-           .frames = jobs::frame_limit(lq, {}),
+           .frames = infer::frame_limit(lq, {}),
            .quiet = quiet,
            .fixed_budget = model_.budget}};
 }
@@ -200,9 +199,9 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
     clip.output = output_path(clip, folder);
     try {
       const ClipSizes sizes = sizes_of(clip);
-      const jobs::Fingerprint work = fingerprint_of(clip, sizes);
+      const infer::Fingerprint work = fingerprint_of(clip, sizes);
       const std::int64_t finished =
-          finished_frames(clip.output, work, resume ? identity_ : jobs::ModelRecord());
+          finished_frames(clip.output, work, resume ? identity_ : infer::ModelRecord());
       const std::int64_t end = std::max(finished, evaluation_.frames.end_frame);
       const bool kept = resume && finished == end;
       log::info("{} [{}/{}] {}: {}", set.name, number, done.pairs.size(), clip.name,
@@ -244,7 +243,7 @@ bool SetUpscaler::runs_at_full_size(const ClipSizes& sizes) const {
   return !full_size_.empty() && sizes.output == sizes.lq;
 }
 
-jobs::Fingerprint SetUpscaler::fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const {
+infer::Fingerprint SetUpscaler::fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const {
   // Releases up to 0.10.0 cut the input at the end of the range, which they recorded here.
   std::string facts = fmt::format("{}x{} {} {}", sizes.output.width, sizes.output.height,
                                   stream_options(evaluation_).take_bt601, kWholeClip);
@@ -263,7 +262,7 @@ jobs::Fingerprint SetUpscaler::fingerprint_of(const ClipPair& clip, const ClipSi
           .version1 = fmt::format("{:016x}", hash_text(version1))};
 }
 
-void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, jobs::Fingerprint work,
+void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, infer::Fingerprint work,
                              std::int64_t end) const {
   StreamOptions reading = stream_options(evaluation_);
   reading.frames = {};
@@ -281,7 +280,7 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, jobs:
   const auto writer = media::VideoWriter::create(clip.output, writing, lossless_format(lq.info()),
                                                  static_cast<int>(sizes.output.width),
                                                  static_cast<int>(sizes.output.height));
-  jobs::UpscaleRun run = make_run(sizes, lq.info(), /*quiet=*/false);
+  infer::UpscaleRun run = make_run(sizes, lq.info(), /*quiet=*/false);
   Progress progress("upscaling", "frames", std::min(lq.info().frame_count, end));
   std::int64_t frames = 0;
   const auto read = [&](media::Frame& frame) {

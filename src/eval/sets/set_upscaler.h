@@ -9,10 +9,10 @@
 
 #include "eval/clip_done.h"
 #include "eval/sets/test_set.h"
-#include "jobs/model_choice/model_choice.h"
-#include "jobs/plan/fingerprint.h"
-#include "jobs/upscale_request.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/models.h"
+#include "infer/run/fingerprint.h"
+#include "infer/run/upscale_request.h"
+#include "infer/run/upscale_run.h"
 #include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
@@ -32,8 +32,8 @@ ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale,
                           bool takes_full_size = false);
 
 /// Which model runs, where, and how.
-struct ModelSettings : jobs::UpscaleRequest {
-  std::string name;  ///< see `jobs::find_models`
+struct ModelSettings : infer::UpscaleRequest {
+  std::string name;  ///< see `infer::find_models`
   model::LoadOptions loading;
   std::optional<infer::MemoryBudget> budget;  ///< see `infer::PlanRequest::fixed_budget`
 };
@@ -79,25 +79,25 @@ class SetUpscaler {
       const ClipDone& clip_done = [] {}) const;
 
   /// Returns the model's record, whose text also has the options that affect its output.
-  const jobs::ModelRecord& identity() const { return identity_; }
+  const infer::ModelRecord& identity() const { return identity_; }
 
  private:
   /// Sets the members that follow from `models_`.
   void inspect_models();
-  jobs::UpscaleRun make_run(const ClipSizes& sizes, const media::VideoInfo& lq, bool quiet) const;
+  infer::UpscaleRun make_run(const ClipSizes& sizes, const media::VideoInfo& lq, bool quiet) const;
   ClipSizes sizes_of(const ClipPair& clip) const;
   bool runs_at_full_size(const ClipSizes& sizes) const;
-  jobs::Fingerprint fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const;
+  infer::Fingerprint fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const;
   /// Writes the frames before `end` as a run on the whole clip would.
-  void write_clip(const ClipPair& clip, const ClipSizes& sizes, jobs::Fingerprint work,
+  void write_clip(const ClipPair& clip, const ClipSizes& sizes, infer::Fingerprint work,
                   std::int64_t end) const;
 
   ModelSettings model_;
   EvaluationOptions evaluation_;
-  jobs::Models models_;
-  jobs::Models full_size_;  ///< the same model at scale 1; empty if it cannot take full-size input
+  infer::Models models_;
+  infer::Models full_size_;  ///< the same model at scale 1; empty if it cannot take full-size input
   std::int64_t scale_ = 0;
-  jobs::ModelRecord identity_;
+  infer::ModelRecord identity_;
 };
 
 }  // namespace oasis::eval

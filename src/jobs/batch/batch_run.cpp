@@ -139,7 +139,7 @@ class BatchRun {
       claim_ = media::claim_output(options_.output, writing, media::OutputKind::file);
       report_.codec = media::is_jpeg_name(options_.output) ? "jpeg" : "png";
     }
-    report_.device = device_names(loading());
+    report_.device = infer::device_names(loading());
     report_.precision = precision_name(loading().precision);
     std::vector<FileJob*> refused;
     for (FileJob& job : jobs_) {
@@ -161,7 +161,7 @@ class BatchRun {
   const model::LoadOptions& loading() {
     if (loading_) return *loading_;
     const model::LoadOptions resolved = loading_of(options_);
-    set_threads(infer::share_threads(options_.threads, true, devices_of(resolved)).model);
+    set_threads(infer::share_threads(options_.threads, true, infer::devices_of(resolved)).model);
     return loading_.emplace(resolved);
   }
 
@@ -189,7 +189,7 @@ class BatchRun {
 
   std::string identity_of(const std::string& name) {
     std::string& identity = identities_[name];
-    if (identity.empty()) identity = model_identity(find_models(name, options_.denoise));
+    if (identity.empty()) identity = infer::model_identity(infer::find_models(name, options_.denoise));
     return identity;
   }
 
@@ -315,7 +315,7 @@ class BatchRun {
       made.state = State::damaged;
       // Mark the output, so that the next run reports the damage too.
       media::mark_result(job.output,
-                         std::string(kDamagedMark) + shared_.work.mark(shared_.models.identity()));
+                         std::string(infer::kDamagedMark) + shared_.work.mark(shared_.models.identity()));
     }
     made.source = one.source;
     made.result = one.run.output;

@@ -10,7 +10,7 @@
 
 #include "core/files/name_beside.h"
 #include "core/files/output_claim.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "jobs/plan/plan_fields.h"
 #include "media/encode/output_codec.h"
 #include "media/file_kind.h"
@@ -126,19 +126,19 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
   const bool exists = is_taken(job.output);
   const bool has_mark = exists && (alone || !fs::is_symlink(job.output, error));
   const std::string work = has_mark ? media::stored_fingerprint(job.output) : "";
-  Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  infer::Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : infer::Mismatch::unknown;
   constexpr const char* redo = "pass --overwrite without --resume";
-  if (mismatch == Mismatch::none &&
-      !settings(model_of_mark(work)).accepts(settings_of_mark(work), redo)) {
-    mismatch = Mismatch::settings;
+  if (mismatch == infer::Mismatch::none &&
+      !settings(infer::model_of_mark(work)).accepts(infer::settings_of_mark(work), redo)) {
+    mismatch = infer::Mismatch::settings;
   }
-  job.done = mismatch == Mismatch::none;
-  if (job.done) warn_of_changed_program(program_of_mark(work), redo);
-  job.damaged = job.done && work.starts_with(kDamagedMark);
-  job.made_by = job.done ? model_of_mark(work) : "";
+  job.done = mismatch == infer::Mismatch::none;
+  if (job.done) infer::warn_of_changed_program(infer::program_of_mark(work), redo);
+  job.damaged = job.done && work.starts_with(infer::kDamagedMark);
+  job.made_by = job.done ? infer::model_of_mark(work) : "";
   job.replace = exists && options.writing.overwrite;
   // For a single output, the claim refuses what has no known cause.
-  if (!exists || (alone && (job.done || mismatch == Mismatch::unknown))) return;
+  if (!exists || (alone && (job.done || mismatch == infer::Mismatch::unknown))) return;
   if (job.done) {
     // A run that was killed just after it finished this output may have left its lock file.
     // Claiming and releasing the output removes that file.
@@ -152,12 +152,12 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
                             job.output.string()));
   }
   if (job.replace) return;
-  const std::map<Mismatch, const char*> causes = {
-      {Mismatch::options, " with other options:"},
-      {Mismatch::input, " with another input:"},
-      {Mismatch::model, " with another choice of model:"},
-      {Mismatch::settings, " with other settings in model.yaml:"},
-      {Mismatch::unknown, skip ? " with other options or another input:"
+  const std::map<infer::Mismatch, const char*> causes = {
+      {infer::Mismatch::options, " with other options:"},
+      {infer::Mismatch::input, " with another input:"},
+      {infer::Mismatch::model, " with another choice of model:"},
+      {infer::Mismatch::settings, " with other settings in model.yaml:"},
+      {infer::Mismatch::unknown, skip ? " with other options or another input:"
                                : ": --resume upscales only what is missing,"}};
   const char* remedy =
       alone  ? "--overwrite replaces it"
@@ -170,8 +170,8 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options) {
   std::vector<model::ModelFolder> models;
   const std::string name = name_or(options.model, "");
-  if (!name.empty()) models = find_models(name, options.denoise);
-  const std::string identity = model_identity(models), request = request_key(options, identity);
+  if (!name.empty()) models = infer::find_models(name, options.denoise);
+  const std::string identity = infer::model_identity(models), request = request_key(options, identity);
   std::vector<FileJob> jobs;
   for (const FoundInput& file : found.inputs) {
     FileJob job;

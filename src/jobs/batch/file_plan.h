@@ -7,7 +7,7 @@
 
 #include "jobs/batch/find_inputs.h"
 #include "jobs/file_options.h"
-#include "jobs/plan/fingerprint.h"
+#include "infer/run/fingerprint.h"
 
 namespace oasis::jobs {
 
@@ -20,7 +20,7 @@ struct FileJob {
   Size source;        ///< A photo's size, from the file's header; 0x0: not known yet.
   /// The estimated work: megapixels in a run of only photos, otherwise kilobytes of input.
   std::int64_t cost = 1;
-  Fingerprint work;      ///< Covers all requested values that the output depends on.
+  infer::Fingerprint work;      ///< Covers all requested values that the output depends on.
   bool replace = false;  ///< overwrite an existing output
   bool done = false;     ///< An earlier run has finished the output.
   bool damaged = false;  ///< The earlier run found the input damaged.

@@ -1,7 +1,7 @@
 #include "jobs/batch/known_settings.h"
 
 #include "catalogue/install.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "oasis/core/log.h"
 
 namespace oasis::jobs {
@@ -9,12 +9,12 @@ namespace oasis::jobs {
 std::map<std::string, catalogue::SettingsHash> known_settings(const FileOptions& options) {
   std::map<std::string, catalogue::SettingsHash> known;
   const auto add = [&](const std::vector<model::ModelFolder>& folders) {
-    return known.try_emplace(short_hash(model_identity(folders)), folders).first->second;
+    return known.try_emplace(short_hash(infer::model_identity(folders)), folders).first->second;
   };
   const std::string name = name_or(options.model, catalogue::default_model());
   const bool named = std::holds_alternative<NamedModel>(options.model);
-  if (named || (std::holds_alternative<DefaultModel>(options.model) && is_installed(name))) {
-    known[""] = add(find_models(name, takes_denoise(name) ? options.denoise : std::nullopt));
+  if (named || (std::holds_alternative<DefaultModel>(options.model) && infer::is_installed(name))) {
+    known[""] = add(infer::find_models(name, infer::takes_denoise(name) ? options.denoise : std::nullopt));
   }
   if (named) return known;
   const auto all = catalogue::Catalogue::load();

@@ -105,7 +105,7 @@ class PublishedModels {
   /// only once.
   double estimate(const std::string& name) {
     if (const auto known = seconds_.find(name); known != seconds_.end()) return known->second;
-    const Models models = open_models(find_models(name), task_.loading);
+    const infer::Models models = infer::open_models(infer::find_models(name), task_.loading);
     SizeRequest size;
     size.prescale = options_.size.prescale && task_.output;
     const Size input = network_input(task_.source, task_.output.value_or(task_.source), size,
@@ -175,7 +175,7 @@ ModelChoice preferred_model(const FileOptions& options, bool on_gpu,
                             const std::function<ModelChoice()>& published) {
   const bool automatic = std::holds_alternative<AutomaticModel>(options.model);
   const auto settled = automatic ? std::nullopt : settled_choice();
-  if (settled && (!options.denoise || takes_denoise(settled->name))) return *settled;
+  if (settled && (!options.denoise || infer::takes_denoise(settled->name))) return *settled;
   if (options.denoise) return {kX4Models.fast, "selected by --denoise", ""};
   if (automatic) return published();
   auto trained = catalogue::stage_results(2);
@@ -241,7 +241,7 @@ std::string request_key(const FileOptions& options, const std::string& named) {
   if (!std::holds_alternative<DefaultModel>(options.model)) return short_hash("named " + named);
   const std::string name = catalogue::default_model();
   if (name.empty()) return short_hash(options.within ? "default auto" : "default");
-  return short_hash("default " + (is_installed(name) ? model_identity(find_models(name)) : name));
+  return short_hash("default " + (infer::is_installed(name) ? infer::model_identity(infer::find_models(name)) : name));
 }
 
 double noise_level(const media::Frame& frame) {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "jobs/file_options.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "jobs/size_request.h"
 #include "oasis/media/frame.h"
 

@@ -17,7 +17,7 @@
 #include "core/files/staged_folder.h"
 #include "infer/scene_driver.h"
 #include "jobs/frame_format.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 #include "media/decode/spread_frames.h"
 #include "media/file_kind.h"
 
@@ -80,7 +80,7 @@ double seconds_per_frame(infer::SceneModel& scenes, Size frame, Size trial, std:
   return seconds / static_cast<double>(frames) * pixels_of(frame) / pixels_of(trial);
 }
 
-double seconds_per_frame(const Models& models, infer::SceneSettings scene, Size frame) {
+double seconds_per_frame(const infer::Models& models, infer::SceneSettings scene, Size frame) {
   const c10::Device device = models.back()->device();
   const bool alone =
       std::ranges::all_of(models, [](const auto& each) { return each->rules().frames_alone; });
@@ -88,12 +88,12 @@ double seconds_per_frame(const Models& models, infer::SceneSettings scene, Size 
   const auto copies = device.is_cpu() ? 1 : models.back()->copies().size();
   scene.parts.clear();
   scene.reuse = false;
-  UpscaleRun run(models, {.scene = scene}, {.quiet = true});
+  infer::UpscaleRun run(models, {.scene = scene}, {.quiet = true});
   return seconds_per_frame(run.scenes(), frame, trial_size(device, frame),
                            alone ? frames * static_cast<std::int64_t>(copies) : frames);
 }
 
-double rehearse(const DistillationJob& job, const Models& models, std::int64_t frames) {
+double rehearse(const DistillationJob& job, const infer::Models& models, std::int64_t frames) {
   media::ReaderOptions reading = job.reading;
   reading.quiet = true;
   const auto reader = media::VideoReader::open(job.input, reading);
@@ -102,7 +102,7 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
 
   const Size source{info.width, info.height};
   const std::int64_t scale = models.back()->scale();
-  UpscaleRequest request = job.request;
+  infer::UpscaleRequest request = job.request;
   request.scene.reuse = false;  // the excerpts may be the video's only static scenes
   request.scene.ahead = true;
   infer::UpscaleSettings& settings = request.frames;
@@ -132,7 +132,7 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
   };
   const auto start = std::chrono::steady_clock::now();
   const media::NativeSink sink = media::native_sink(*writer);
-  UpscaleRun(models, request, {.quiet = true, .yuv_bytes = sink.layout ? sink.layout->bytes() : 0})
+  infer::UpscaleRun(models, request, {.quiet = true, .yuv_bytes = sink.layout ? sink.layout->bytes() : 0})
       .run(media::rgb_source(read), sink);
   writer->finish();
   return seconds_since(start) / static_cast<double>(excerpts.size());

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "jobs/distillation_job.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 
 // Time estimates, from short runs on this machine.
 namespace oasis::jobs {
@@ -20,10 +20,10 @@ Size trial_size(c10::Device device, Size frame);
 double seconds_per_frame(infer::SceneModel& scenes, Size frame, Size trial, std::int64_t frames);
 
 /// Seconds per frame of size `frame` for `models` with the settings `scene`, timed at `trial_size`.
-double seconds_per_frame(const Models& models, infer::SceneSettings scene, Size frame);
+double seconds_per_frame(const infer::Models& models, infer::SceneSettings scene, Size frame);
 
 /// Seconds per frame of the whole pipeline of `job` with `models`, encoder included, timed on
 /// excerpts of its video of `frames` frames. The output goes to a temporary folder.
-double rehearse(const DistillationJob& job, const Models& models, std::int64_t frames);
+double rehearse(const DistillationJob& job, const infer::Models& models, std::int64_t frames);
 
 }  // namespace oasis::jobs

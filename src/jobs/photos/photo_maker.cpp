@@ -42,7 +42,7 @@ media::PhotoFormat format_of(const media::Photo& photo, const std::filesystem::p
   return format;
 }
 
-UpscaleRequest request_for_photos(UpscaleRequest request) {
+infer::UpscaleRequest request_for_photos(infer::UpscaleRequest request) {
   request.scene.stabilise = false;  // a photo needs no temporal stabilisation
   request.keep_chunk = false;
   request.frames.output = {};
@@ -51,7 +51,7 @@ UpscaleRequest request_for_photos(UpscaleRequest request) {
 
 }  // namespace
 
-PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models)
+PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const infer::Models> models)
     : options_(options),
       models_(std::move(models)),
       run_(*models_, request_for_photos(options), {.frames = 1}),

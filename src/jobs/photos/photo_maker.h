@@ -10,7 +10,7 @@ namespace oasis::jobs {
 /// Upscales photos one after the other, with the same models.
 class PhotoMaker {
  public:
-  PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models);
+  PhotoMaker(const FileOptions& options, std::shared_ptr<const infer::Models> models);
 
   /// Upscales one photo and writes it atomically. A damaged input throws `oasis::Error`
   /// (unreadable_input), unless `claim`, the claim on the output, shows that it is the only input.
@@ -20,8 +20,8 @@ class PhotoMaker {
 
  private:
   const FileOptions& options_;
-  std::shared_ptr<const Models> models_;
-  UpscaleRun run_;
+  std::shared_ptr<const infer::Models> models_;
+  infer::UpscaleRun run_;
   model::ClipRules rules_;
 };
 

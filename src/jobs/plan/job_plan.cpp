@@ -72,7 +72,7 @@ model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoi
 media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierChoices& earlier,
                                      const model::LoadOptions& loading) {
   const bool network = !model::family_without_files(name_or(options.model, earlier.model));
-  const auto shares = infer::share_threads(options.threads, network, devices_of(loading));
+  const auto shares = infer::share_threads(options.threads, network, infer::devices_of(loading));
   set_threads(shares.model);
   media::ReaderOptions reading = earlier.reading;
   reading.threads = shares.reader;
@@ -173,21 +173,21 @@ bool has_separate_frames(const FileOptions& options, const EarlierChoices& earli
 
 /// Chooses the chunk length and tiles, or adopts those of `earlier` if they fit in memory. Throws
 /// if nothing fits.
-std::unique_ptr<UpscaleRun> plan_run(const FileOptions& options, const EarlierChoices& earlier,
-                                     const JobPlan& plan, const Models& models,
-                                     UpscaleRequest request) {
+std::unique_ptr<infer::UpscaleRun> plan_run(const FileOptions& options, const EarlierChoices& earlier,
+                                     const JobPlan& plan, const infer::Models& models,
+                                     infer::UpscaleRequest request) {
   // `--join` never runs the model, so it needs no memory plan.
-  if (options.video_shard.join) return std::make_unique<UpscaleRun>(models, request);
+  if (options.video_shard.join) return std::make_unique<infer::UpscaleRun>(models, request);
   request.keep_chunk |= earlier.keep_chunk;
   const Size output = request.frames.output;
   const auto layout = media::output_yuv_layout(
       options.output, plan.writing, output_info(plan.source, output, request.frames.to_sdr),
       static_cast<int>(output.width), static_cast<int>(output.height));
-  return std::make_unique<UpscaleRun>(
+  return std::make_unique<infer::UpscaleRun>(
       models, request,
       infer::PlanRequest{
           .frame = plan.network_input,
-          .frames = frame_limit(plan.source, options.range, !options.reading.filter.empty()),
+          .frames = infer::frame_limit(plan.source, options.range, !options.reading.filter.empty()),
           .recorded = earlier.memory_plan,
           .yuv_bytes = layout ? layout->bytes() : 0});
 }
@@ -235,7 +235,7 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.model = resolve_model(options, earlier, plan, *range, shared);
   // A distilled network has learnt the denoising of its teacher.
   std::optional<double> denoise = options.denoise;
-  if (is_distilled(options.model) && !takes_denoise(plan.model)) denoise.reset();
+  if (is_distilled(options.model) && !infer::takes_denoise(plan.model)) denoise.reset();
   if (options.precision.empty() && !earlier.exist) {
     plan.loading.precision = default_precision(plan.model, denoise, plan.loading.device);
   }
@@ -249,7 +249,7 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   const Size output = output_size(source, options.size, scale, plan.source.sample_aspect.value());
   plan.network_input = network_input(source, output, options.size, scale);
 
-  UpscaleRequest request = options;
+  infer::UpscaleRequest request = options;
   request.scene.parts = claimed.parts;
   request.scene.ahead = true;
   request.frames.color = plan.source.color;

@@ -12,7 +12,7 @@
 #include "jobs/distillation_job.h"
 #include "jobs/file_options.h"
 #include "jobs/model_choice/model_choice.h"
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 #include "media/native_frames.h"
 
 namespace oasis::jobs {
@@ -20,7 +20,7 @@ namespace oasis::jobs {
 /// What a video job will do: its options, with everything that they leave open resolved.
 struct JobPlan {
   std::string model;           ///< as `--model` would name it
-  ModelRecord model_identity;  ///< see `OpenModels::identity`
+  infer::ModelRecord model_identity;  ///< see `OpenModels::identity`
   std::string model_steps;     ///< see `OpenModels::steps`
   std::string request;         ///< The `request_key` of a batch; empty for a single video.
   model::LoadOptions loading;
@@ -45,13 +45,13 @@ using FractionDone = std::function<void(double)>;
 /// State shared by all files of a batch.
 struct SharedRun {
   Deadline deadline = {};
-  OpenModels models = {};
+  infer::OpenModels models = {};
   /// The selected models, keyed by the result of `prefers_x2`.
   std::map<bool, std::string> chosen_models = {};
   double files = 1;  ///< The work of the whole batch, as a multiple of the current file's work.
   FractionDone fraction_done = {};  ///< If empty, each file shows its own progress.
   /// The current file. A single video, whose output gets no mark, has only its `input` here.
-  Fingerprint work = {};
+  infer::Fingerprint work = {};
 
   /// Calls `select_model` once for all files that need the same scale, and logs its choice.
   std::string model_for(const FileOptions& options, ModelTask task);
@@ -62,8 +62,8 @@ struct PlannedVideo {
   const JobPlan plan;
   std::unique_ptr<media::VideoReader> reader;
   std::unique_ptr<media::RangedReader> range;
-  std::shared_ptr<const Models> models;
-  std::unique_ptr<UpscaleRun> run;
+  std::shared_ptr<const infer::Models> models;
+  std::unique_ptr<infer::UpscaleRun> run;
 
   /// The frames of `range` as the model gets them.
   media::NativeSource frames() const;

@@ -14,7 +14,7 @@
 
 namespace oasis::jobs {
 
-void try_defined_patterns(const Models& models, const infer::MemoryPlan& plan) {
+void try_defined_patterns(const infer::Models& models, const infer::MemoryPlan& plan) {
   constexpr std::int64_t kTokenPixels = 4;  // of the input, along each side
   constexpr std::int64_t kQueries = 256;    // at a time
   for (std::size_t i = 0; i < models.size(); ++i) {

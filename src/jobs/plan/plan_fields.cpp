@@ -211,7 +211,7 @@ const std::vector<PlanField>& plan_fields() {
 
 }  // namespace
 
-Fingerprint fingerprint_of(const FileRequest& request, Product product) {
+infer::Fingerprint fingerprint_of(const FileRequest& request, Product product) {
   Journal::Facts values;
   for (const PlanField& field : plan_fields()) {
     if ((field.affects & static_cast<unsigned>(product)) == 0) continue;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "jobs/file_options.h"
-#include "jobs/plan/fingerprint.h"
+#include "infer/run/fingerprint.h"
 #include "jobs/plan/job_plan.h"
 #include "jobs/resume/journal.h"
 
@@ -25,7 +25,7 @@ enum class Product : std::uint8_t { photo = 1, video = 2, student = 4 };
 
 /// Returns a fingerprint of the requested values that `product` depends on. It excludes automatic
 /// choices, because another machine may finish a batch. The caller adds the `request_key`.
-Fingerprint fingerprint_of(const FileRequest& request, Product product);
+infer::Fingerprint fingerprint_of(const FileRequest& request, Product product);
 
 /// Identifies an input of `options`. A range of a file above 1 GB is not hashed, because that could
 /// take much longer than the job.

@@ -10,7 +10,7 @@
 #include "catalogue/catalogue.h"
 #include "catalogue/checkpoint_model.h"
 #include "catalogue/locate_model.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "jobs/resume/journal.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -25,7 +25,7 @@ fs::path journal_of_batch(const FileOptions& options) {
     return !catalogue::run_of_name(name).empty();
   };
   const std::string model = name_or(options.model, catalogue::default_model());
-  if (std::ranges::none_of(names_in(model), is_of_run)) return {};
+  if (std::ranges::none_of(infer::names_in(model), is_of_run)) return {};
   std::error_code error;
   for (fs::recursive_directory_iterator item(options.output, error), end; !error && item != end;
        item.increment(error)) {
@@ -38,7 +38,7 @@ fs::path journal_of_batch(const FileOptions& options) {
 std::optional<model::ModelFolder> open_if_recorded(const fs::path& path,
                                                    const std::string& identity) {
   const auto is_recorded = [&](const model::ModelFolder& folder) {
-    return identity.find(model_identity({folder})) != std::string::npos;
+    return identity.find(infer::model_identity({folder})) != std::string::npos;
   };
   try {
     if (fs::exists(path / "model.yaml")) {
@@ -93,8 +93,8 @@ std::list<catalogue::PinnedModel> pin_begun_models(const FileOptions& options, b
     return pins;  // the unreadable journal is reported when its video is processed
   }
   const std::string& begun_with = journal.settled["model"];
-  const auto names = names_in(name_or(options.model, begun_with));
-  const auto begun_names = names_in(begun_with);
+  const auto names = infer::names_in(name_or(options.model, begun_with));
+  const auto begun_names = infer::names_in(begun_with);
   std::istringstream steps(journal.settled[kModelSteps]);
   for (std::size_t i = 0; i < std::min(names.size(), begun_names.size()); ++i) {
     std::int64_t step = 0;

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/url.h"
-#include "jobs/models.h"
+#include "infer/run/models.h"
 #include "jobs/resume/journal.h"
 #include "media/decode/older_reading.h"
 #include "oasis/core/device.h"
@@ -28,7 +28,7 @@ std::size_t fnv1a(const std::string& text) {
 /// Whether a model's description or head map was modified after the journal was written.
 bool is_newer(const std::string& model, const fs::path& journal) {
   const auto began = fs::last_write_time(journal);
-  for (const auto& folder : find_models(model)) {
+  for (const auto& folder : infer::find_models(model)) {
     if (folder.path.empty()) continue;
     for (const char* file : {"model.yaml", "head_map.yaml"}) {
       const fs::path path = folder.path / file;
@@ -56,7 +56,7 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   if (work["model"] == "automatic") {  // written by release ec361b7
     const std::string& model = settled["model"];
     work["model"] = is_newer(model, folder / "journal.json") ? model + " before it was changed"
-                                                             : model_identity(find_models(model));
+                                                             : infer::model_identity(infer::find_models(model));
   }
   work["device"] = device_of(work["device"]);
   // Releases up to 7251765f always used direct convolution, and did not record it.

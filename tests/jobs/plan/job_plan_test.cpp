@@ -261,8 +261,8 @@ TEST_P(PlannedJobAtScale, AResumedJobGivesTheFramesOfOneRun) {
 TEST_P(PlannedJobAtScale, TheTileIsInPixelsOfTheModelsOutput) {
   FileOptions options;
   options.tile = {96, 49};
-  const Models models = open_models(find_models(model_of(GetParam())), {});
-  EXPECT_EQ(UpscaleRun(models, options).scene().tiles.tile,
+  const infer::Models models = infer::open_models(infer::find_models(model_of(GetParam())), {});
+  EXPECT_EQ(infer::UpscaleRun(models, options).scene().tiles.tile,
             GetParam() == 1 ? (Size{96, 49}) : (Size{48, 25}));
 }
 
@@ -272,11 +272,11 @@ TEST(ModelsFrameLimit, ShortensChunksUnlessTheUserSetThem) {
   struct Limited : infer::NearestModel {
     model::ClipRules rules() const override { return {.frame_step = 4, .most_frames = 9}; }
   };
-  Models models;
+  infer::Models models;
   models.push_back(std::make_unique<Limited>());
-  EXPECT_EQ(UpscaleRun(models, {}).scene().chunk, 9);
-  EXPECT_EQ(UpscaleRun(models, {}).scene().overlap, 2);
-  EXPECT_EQ(UpscaleRun(models, {.keep_chunk = true}).scene().chunk, 33);
+  EXPECT_EQ(infer::UpscaleRun(models, {}).scene().chunk, 9);
+  EXPECT_EQ(infer::UpscaleRun(models, {}).scene().overlap, 2);
+  EXPECT_EQ(infer::UpscaleRun(models, {.keep_chunk = true}).scene().chunk, 33);
 }
 
 }  // namespace

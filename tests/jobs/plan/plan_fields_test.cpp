@@ -18,7 +18,7 @@ using OptionChanges = std::map<std::string, std::function<void(FileOptions&)>>;
 
 const std::filesystem::path kFingerprintedInput = test::source_dir() + "/samples/sample.mp4";
 
-Fingerprint fingerprint_after(const std::function<void(FileOptions&)>& change, Product product) {
+infer::Fingerprint fingerprint_after(const std::function<void(FileOptions&)>& change, Product product) {
   FileOptions options;
   change(options);
   return fingerprint_of({options, kFingerprintedInput, ""}, product);
@@ -68,7 +68,7 @@ const OptionChanges& option_changes() {
 std::set<std::string> options_that_count(Product product) {
   std::set<std::string> names;
   for (const auto& [name, change] : option_changes()) {
-    const Fingerprint changed = fingerprint_after(change, product);
+    const infer::Fingerprint changed = fingerprint_after(change, product);
     if (!changed.matches(fingerprint_after(no_change, product).mark({}))) names.insert(name);
   }
   return names;
@@ -115,18 +115,18 @@ TEST(PlanFields, TheDefaultMarkIsAStoredFormat) {
 }
 
 TEST(PlanFields, AModelIsSelectedOnlyIfNothingButTheRequestDiffers) {
-  Fingerprint work = fingerprint_after(no_change, Product::video);
+  infer::Fingerprint work = fingerprint_after(no_change, Product::video);
   const std::string stored = work.mark({"one"});
   int selections = 0;
   const auto selected = [&selections] { return ++selections == 1 ? "one" : "two"; };
-  EXPECT_EQ(work.compare(stored, selected), Mismatch::none);
-  EXPECT_EQ(work.compare("damaged:" + work.version1.substr(8), selected), Mismatch::none);
+  EXPECT_EQ(work.compare(stored, selected), infer::Mismatch::none);
+  EXPECT_EQ(work.compare("damaged:" + work.version1.substr(8), selected), infer::Mismatch::none);
   EXPECT_EQ(selections, 0);
   work.request = "another";
-  EXPECT_EQ(work.compare(stored, selected), Mismatch::none);
-  EXPECT_EQ(work.compare(stored, selected), Mismatch::model);
+  EXPECT_EQ(work.compare(stored, selected), infer::Mismatch::none);
+  EXPECT_EQ(work.compare(stored, selected), infer::Mismatch::model);
   work.options = "others";
-  EXPECT_EQ(work.compare(stored, selected), Mismatch::options);
+  EXPECT_EQ(work.compare(stored, selected), infer::Mismatch::options);
   EXPECT_EQ(selections, 2);
 }
 
@@ -165,7 +165,6 @@ TEST(PlanFields, AutomaticChoicesComeBackFromTheJournal) {
   EXPECT_EQ(choices.codec, "hevc");
   EXPECT_EQ(choices.memory_plan, "9/2/64x64/device");
   EXPECT_TRUE(choices.source_colors);
-  EXPECT_FALSE(choices.older_reader);
 }
 
 }  // namespace

@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "infer/memory/memory_plan.h"
-#include "jobs/plan/fingerprint.h"
+#include "infer/run/fingerprint.h"
 #include "model/model_folder.h"
 #include "oasis/infer/scene_model.h"
 #include "oasis/infer/upscaler.h"
 
 // Resolves the value of `--model` and loads the models that it names.
-namespace oasis::jobs {
+namespace oasis::infer {
 
 /// Splits a `--model` value into model names: "A" gives "A", and "A+B" gives "A" and "B".
 std::vector<std::string> names_in(const std::string& name);
@@ -72,4 +72,4 @@ class OpenModels {
   std::shared_ptr<const Models> models_;
 };
 
-}  // namespace oasis::jobs
+}  // namespace oasis::infer

@@ -1,4 +1,4 @@
-#include "jobs/plan/fingerprint.h"
+#include "infer/run/fingerprint.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "core/files/program_hash.h"
 #include "oasis/core/log.h"
 
-namespace oasis::jobs {
+namespace oasis::infer {
 namespace {
 
 std::array<std::string, 7> fields_of_mark(const std::string& mark) {
@@ -61,4 +61,4 @@ Mismatch Fingerprint::compare(const std::string& stored,
   return same ? Mismatch::none : Mismatch::model;
 }
 
-}  // namespace oasis::jobs
+}  // namespace oasis::infer

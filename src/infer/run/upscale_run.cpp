@@ -1,17 +1,16 @@
-#include "jobs/upscale_run.h"
+#include "infer/run/upscale_run.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "infer/native_upscaler.h"
 #include "infer/planned_scenes.h"
-#include "jobs/size_request.h"
 #include "oasis/core/log.h"
 
-namespace oasis::jobs {
+namespace oasis::infer {
 
 UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
-                       infer::PlanRequest source)
+                       PlanRequest source)
     : scene_(request.scene), frames_(request.frames), source_(std::move(source)) {
   for (const auto& each : models) models_.push_back(each.get());
   for (const model::ClipModel* each : models_) {
@@ -34,20 +33,20 @@ UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
   source_.hdr = frames_.color.is_hdr();
   source_.keep_chunk = request.keep_chunk;
   if (source_.frame == Size{}) return;
-  plan_ = infer::plan_memory(models_, scene_, source_);
-  if (!source_.quiet && infer::is_notable(*plan_)) log::info("plan: {}", infer::describe(*plan_));
+  plan_ = plan_memory(models_, scene_, source_);
+  if (!source_.quiet && is_notable(*plan_)) log::info("plan: {}", describe(*plan_));
 }
 
-infer::UpscaleReport UpscaleRun::run(const media::NativeSource& source,
+UpscaleReport UpscaleRun::run(const media::NativeSource& source,
                                      const media::NativeSink& sink,
-                                     const infer::FrameProgress& progress, std::int64_t skip) {
-  infer::UpscaleSettings settings = frames_;
+                                     const FrameProgress& progress, std::int64_t skip) {
+  UpscaleSettings settings = frames_;
   settings.skip = skip;
-  return infer::upscale_native_frames(scenes(), source, sink, settings, progress);
+  return upscale_native_frames(scenes(), source, sink, settings, progress);
 }
 
-infer::SceneModel& UpscaleRun::scenes() {
-  if (!scenes_) scenes_ = infer::make_planned_scenes(models_, scene_, source_, plan_);
+SceneModel& UpscaleRun::scenes() {
+  if (!scenes_) scenes_ = make_planned_scenes(models_, scene_, source_, plan_);
   return *scenes_;
 }
 
@@ -57,4 +56,4 @@ std::int64_t frame_limit(const media::VideoInfo& source, const media::FrameRange
   return range.end_frame == media::FrameRange().end_frame ? 0 : range.end_frame - range.first_frame;
 }
 
-}  // namespace oasis::jobs
+}  // namespace oasis::infer

@@ -1,4 +1,4 @@
-#include "jobs/models.h"
+#include "infer/run/models.h"
 
 #include <fmt/format.h>
 
@@ -16,7 +16,7 @@
 #include "model/user_code.h"
 #include "oasis/core/error.h"
 
-namespace oasis::jobs {
+namespace oasis::infer {
 namespace {
 
 std::string steps_of_runs(const std::string& name, const std::vector<model::ModelFolder>& folders) {
@@ -141,4 +141,4 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   return models_;
 }
 
-}  // namespace oasis::jobs
+}  // namespace oasis::infer

@@ -7,7 +7,7 @@
 #include "catalogue/settings_hash.h"
 #include "core/files/input_identity.h"
 
-namespace oasis::jobs {
+namespace oasis::infer {
 
 /// How a stored mark differs from a request. Marks of version 1 cannot tell, and give `unknown`.
 enum class Mismatch : std::uint8_t { none, options, input, model, settings, unknown };
@@ -57,4 +57,4 @@ void warn_of_changed_program(const std::string& stored, const std::string& redo)
 /// The prefix of a mark whose input was damaged. In version 1, it replaces the first characters.
 inline constexpr std::string_view kDamagedMark = "damaged:";
 
-}  // namespace oasis::jobs
+}  // namespace oasis::infer
