@@ -228,21 +228,12 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   oasis_gtest(compat_test) # one process, which reads each --help once
   set_tests_properties(compat_test.0 PROPERTIES TIMEOUT 1800 COST 3)
   oasis_released_program(compat_custom_trainer compat/76c3c84d/custom_trainer.cpp DEPS oasis_train oasis_eval)
-  oasis_released_program(compat_custom_model compat/7d7b05fa/custom_model.cpp compat/7d7b05fa/headers.cpp DEPS oasis_cli)
+  oasis_released_program(compat_custom_model compat/7d7b05fa/custom_model.cpp DEPS oasis_cli)
   oasis_released_program(compat_adapter compat/b5350ce6/adapter.cpp DEPS oasis_cli)
   oasis_released_program(compat_buffers compat/b5350ce6/buffers.cpp DEPS oasis_cli)
   add_dependencies(compat_test compat_custom_trainer compat_custom_model compat_adapter compat_buffers)
-  # That of ec361b7 has main().
-  oasis_released_program(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
-                         compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp
-                         compat/6c8dceb2/headers.cpp compat/d0a70380/headers.cpp compat/09519b27/headers.cpp
-                         compat/entry_points.cpp DEPS oasis_eval oasis_cli)
-  add_test(NAME compat_headers COMMAND compat_headers)
-  foreach(release ec361b7 2a1c1b8 7251765f 309a23f0 8480a6e9 be821bc3)
-    add_test(NAME compat_targets.${release} COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR}
-             -DLIST=${CMAKE_CURRENT_SOURCE_DIR}/compat/${release}/targets.txt
-             -P ${CMAKE_CURRENT_SOURCE_DIR}/compat/targets.cmake)
-  endforeach()
+  add_test(NAME compat_documented COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR}
+                                          -P ${CMAKE_CURRENT_SOURCE_DIR}/compat/documented.cmake)
 endif()
 
 # The module that holds programs for the kill tests, the scripts, real launchers, a real terminal, the manual's commands,

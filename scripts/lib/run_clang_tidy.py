@@ -25,7 +25,7 @@ GROUPS = [
     r"src/(core|report|config|checkpoint|media|nn|frame_ops|flow|model|trainable|catalogue|losses|degrade|data)/(?!.*_(avx\w+|baseline)\.cpp)",
     r"src/(routing|metrics|convert|train|infer|jobs|distill|eval|bench|cli)/",
     r"tests/(support|core|config|checkpoint|media|nn|frame_ops|flashvsr|model|catalogue|convert|flow|losses|degrade|data)/(?!preload/)",
-    r"tests/(routing|metrics|train|infer|jobs|distill|eval|bench|compat|fuzz)/(?!.*headers\.cpp|[0-9a-f]{7,8}/|adapters/trainer)",
+    r"tests/(routing|metrics|train|infer|jobs|distill|eval|bench|compat|fuzz)/(?![0-9a-f]{7,8}/|adapters/trainer)",
 ]
 
 
