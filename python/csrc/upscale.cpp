@@ -16,16 +16,16 @@
 #include "call_scope.h"
 #include "core/full_float32.h"
 #include "core/precision.h"
+#include "infer/run/upscale_run.h"
 #include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/default_precision.h"
-#include "infer/run/upscale_run.h"
 #include "oasis/core/log.h"
 
 namespace oasis::python {
 namespace {
 
 infer::UpscaleRequest request_of(std::optional<std::int64_t> chunk,
-                                const std::vector<std::int64_t>& tile) {
+                                 const std::vector<std::int64_t>& tile) {
   infer::UpscaleRequest request;
   request.scene.ahead = true;
   if (chunk) {

@@ -117,8 +117,8 @@ void measure_masked(const AttentionBench& options, const Machine& machine, const
       peak_bytes(machine.device, [&] { seconds = time_once(machine.device, first_call); });
   const double cpu_seconds = user_cpu_seconds() - start;
   // Only now, since counting the pairs may build the block mask.
-  const double flops = 4 * pattern.pairs(options.grid) *
-                       static_cast<double>(options.head_dim * options.heads);
+  const double flops =
+      4 * pattern.pairs(options.grid) * static_cast<double>(options.head_dim * options.heads);
   Json row = timed_row(name + ", first call", {seconds}, flops);
   row["share_of_queries"] = 1.0;
   row["user_cpu_seconds"] = cpu_seconds;

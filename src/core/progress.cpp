@@ -184,8 +184,7 @@ std::string Progress::line_for_programs(double done) const {
                        row(done).whole());
   }
   return fmt::format(R"({{"progress":{:?},"unit":"{}","done":{:.1f},"total":{},"seconds":{:.1f}}})",
-                     what_, unit_, done,
-                     total_ > 0 ? std::max(total_, done_) : total_, elapsed);
+                     what_, unit_, done, total_ > 0 ? std::max(total_, done_) : total_, elapsed);
 }
 
 double Progress::units_to_show(bool last) {

@@ -45,7 +45,7 @@ void write_record(const fs::path& folder, const Record& record) {
 
 /// Returns the fingerprint of everything that a student depends on, except its time budget.
 infer::Fingerprint student_fingerprint(const jobs::DistillationJob& job,
-                                      const std::string& identity) {
+                                       const std::string& identity) {
   const std::string teacher = fmt::format("teacher {}\n", identity);
   infer::Fingerprint facts = job.fingerprint;
   facts.request = short_hash(teacher);

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "core/precision.h"
-#include "infer/scene_driver.h"
 #include "infer/run/upscale_run.h"
+#include "infer/scene_driver.h"
 #include "oasis/core/error.h"
 
 namespace oasis::distill {

@@ -7,7 +7,6 @@
 
 #include "oasis/infer/scene_model.h"
 
-
 namespace oasis::infer {
 
 /// A rectangle of a frame.

@@ -22,8 +22,8 @@ namespace oasis::infer {
 namespace {
 
 /// One tile of frames `[3, h, w]` as `[1, 3, F, rows, cols]` in [-1, 1], padded beyond their edges.
-at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const model::Span& rows, const model::Span& cols,
-                    bool reflects) {
+at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const model::Span& rows,
+                    const model::Span& cols, bool reflects) {
   const std::int64_t height = std::min(rows.count, frames.front().size(1) - rows.first);
   const std::int64_t width = std::min(cols.count, frames.front().size(2) - cols.first);
   std::vector<at::Tensor> parts;

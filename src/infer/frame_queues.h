@@ -5,7 +5,6 @@
 
 #include "oasis/infer/scene_model.h"
 
-
 /// The sizes of the queues of `upscale_frames`, which the memory planner counts.
 namespace oasis::infer {
 

@@ -30,7 +30,8 @@ ImageBands::ImageBands(SceneModel& model, const model::ClipRules& rules, at::Ten
   const std::int64_t overlap = std::max(kOverlap, rules.tile_overlap);
   const std::int64_t most = std::max(kLeastRows, kBandPixels / image_.size(2)) - overlap;
   const std::int64_t count = std::max<std::int64_t>(1, (height - overlap + most - 1) / most);
-  bands_ = model::plan_axis(height, (height + (count - 1) * overlap + count - 1) / count, overlap, 1);
+  bands_ =
+      model::plan_axis(height, (height + (count - 1) * overlap + count - 1) / count, overlap, 1);
   std::vector<model::Span> enlarged;
   enlarged.reserve(bands_.size());
   // A per-frame network that unshuffles pixels must see them in the same phase in every band.

@@ -37,7 +37,7 @@ class ImageBands {
   std::int64_t scale_;
   Size output_;
   OutputChain chain_;
-  std::vector<model::Span> bands_;                   ///< the source rows of each band
+  std::vector<model::Span> bands_;            ///< the source rows of each band
   std::vector<std::vector<double>> weights_;  ///< blend weights of each band's output rows
   std::size_t band_ = 0;
   at::Tensor shared_;   ///< weighted output rows that overlap the next band

@@ -9,6 +9,8 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/interrupt.h"
+#include "frame_ops/color/color_fix.h"
+#include "frame_ops/color/color_steps.h"
 #include "infer/capabilities.h"
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
@@ -17,8 +19,6 @@
 #include "infer/scene_driver.h"
 #include "infer/split_scenes.h"
 #include "infer/stabiliser.h"
-#include "frame_ops/color/color_steps.h"
-#include "frame_ops/color/color_fix.h"
 #include "oasis/core/error.h"
 
 namespace oasis::infer {

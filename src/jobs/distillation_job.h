@@ -3,10 +3,10 @@
 #include <filesystem>
 #include <optional>
 
-#include "jobs/deadline.h"
 #include "infer/run/fingerprint.h"
-#include "jobs/size_request.h"
 #include "infer/run/upscale_request.h"
+#include "jobs/deadline.h"
+#include "jobs/size_request.h"
 #include "oasis/media/frame_range.h"
 
 namespace oasis::jobs {

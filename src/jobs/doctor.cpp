@@ -91,14 +91,16 @@ at::Tensor upscale_texture(const infer::Models& models) {
   return at::cat(results);
 }
 
-std::string compare_with_cpu(const std::string& name, const infer::Models& models, at::ScalarType dtype) {
+std::string compare_with_cpu(const std::string& name, const infer::Models& models,
+                             at::ScalarType dtype) {
   // The CPU holds the weights in fp32, and needs room for repacked copies and activations.
   const auto weights = static_cast<double>(claim_gpu_memory(models[0]->device()).allocated);
   const double needed = 1.5 * weights * (dtype == at::kFloat ? 1 : 2) + 1e9;
   if (needed > static_cast<double>(available_memory())) {
     return fmt::format("skipped: it needs {:.1f} GB of RAM", needed / 1e9);
   }
-  const auto error = upscale_texture(models) - upscale_texture(infer::open_models(infer::find_models(name), {}));
+  const auto error =
+      upscale_texture(models) - upscale_texture(infer::open_models(infer::find_models(name), {}));
   const double rms = 255 * error.square().mean().sqrt().item<double>();
   const double limit = dtype == at::kBFloat16 ? 3 : 1;
   if (!(rms <= limit)) {  // also for NaN

@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
+#include "infer/run/upscale_request.h"
 #include "jobs/batch/shard.h"
 #include "jobs/model_choice/model_request.h"
 #include "jobs/size_request.h"
-#include "infer/run/upscale_request.h"
 #include "oasis/infer/upscaler.h"
 #include "oasis/media/frame_range.h"
 #include "oasis/media/video_reader.h"

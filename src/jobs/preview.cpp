@@ -135,8 +135,9 @@ nlohmann::ordered_json data_uris_of(const Clip& clip, const fs::path& folder) {
 class ModelView {
  public:
   ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& video)
-      : models_(infer::open_models(infer::find_models(name, infer::takes_denoise(name) ? options.denoise : std::nullopt),
-                            loading_of(options))),
+      : models_(infer::open_models(
+            infer::find_models(name, infer::takes_denoise(name) ? options.denoise : std::nullopt),
+            loading_of(options))),
         run_(models_, request_for(options, video), {.frames = kClipFrames, .quiet = true}),
         source_{video.width, video.height} {
     const auto output = requested_output(source_, options.size, video.sample_aspect.value());
@@ -173,7 +174,8 @@ class ModelView {
   }
 
  private:
-  static infer::UpscaleRequest request_for(infer::UpscaleRequest request, const media::VideoInfo& video) {
+  static infer::UpscaleRequest request_for(infer::UpscaleRequest request,
+                                           const media::VideoInfo& video) {
     request.frames.color = video.color;
     request.frames.to_sdr = video.color.is_hdr();
     return request;

@@ -6,7 +6,6 @@
 
 #include "oasis/infer/scene_model.h"
 
-
 namespace oasis::jobs {
 
 using infer::Size;

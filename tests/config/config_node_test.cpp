@@ -80,8 +80,9 @@ TEST(ConfigNode, AKeyThatStandsTwiceIsNamedWithBothLines) {
 }
 
 TEST(ConfigNode, ATabMaySeparateButNotIndent) {
-  EXPECT_TRUE(message_of([] { ConfigNode::parse("a: 1\nb:\n\tc: 1\n", "x.yaml"); })
-                  .starts_with("x.yaml:3: "));
+  EXPECT_TRUE(message_of([] {
+                ConfigNode::parse("a: 1\nb:\n\tc: 1\n", "x.yaml");
+              }).starts_with("x.yaml:3: "));
   EXPECT_EQ(ConfigNode::parse("a:\t1\t# one\n", "x.yaml").integer("a"), 1);
 }
 

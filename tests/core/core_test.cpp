@@ -12,8 +12,8 @@
 #include <limits>
 #include <sstream>
 
-#include "core/gpu_generation.h"
 #include "core/duration.h"
+#include "core/gpu_generation.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/precision.h"

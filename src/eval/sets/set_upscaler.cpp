@@ -158,7 +158,7 @@ void SetUpscaler::inspect_models() {
 }
 
 infer::UpscaleRun SetUpscaler::make_run(const ClipSizes& sizes, const media::VideoInfo& lq,
-                                       bool quiet) const {
+                                        bool quiet) const {
   infer::UpscaleRequest request = model_;
   request.scene.ahead = true;
   request.frames.output = sizes.output;

@@ -9,8 +9,8 @@
 
 #include "eval/clip_done.h"
 #include "eval/sets/test_set.h"
-#include "infer/run/models.h"
 #include "infer/run/fingerprint.h"
+#include "infer/run/models.h"
 #include "infer/run/upscale_request.h"
 #include "infer/run/upscale_run.h"
 #include "oasis/eval/evaluator.h"

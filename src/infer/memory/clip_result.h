@@ -8,7 +8,6 @@
 
 #include "oasis/infer/scene_model.h"
 
-
 namespace oasis::infer {
 
 /// Whether upscaled tiles are stored in 16 bits instead of float32: on the host, and on a GPU if

@@ -10,7 +10,7 @@ namespace oasis::infer {
 struct UpscaleRequest {
   SceneSettings scene = {};
   bool keep_chunk = false;  ///< The user set the chunk or overlap of `scene` explicitly.
-  Size tile = {};    ///< The tile size in pixels of the model's output; 0: as in `scene`.
+  Size tile = {};           ///< The tile size in pixels of the model's output; 0: as in `scene`.
   /// `source_colors` is the default colour correction; `scene.color_fix` replaces it if set.
   UpscaleSettings frames = {.output = {}, .source_colors = true};
 };

@@ -9,8 +9,7 @@
 
 namespace oasis::infer {
 
-UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
-                       PlanRequest source)
+UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request, PlanRequest source)
     : scene_(request.scene), frames_(request.frames), source_(std::move(source)) {
   for (const auto& each : models) models_.push_back(each.get());
   for (const model::ClipModel* each : models_) {
@@ -37,9 +36,8 @@ UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
   if (!source_.quiet && is_notable(*plan_)) log::info("plan: {}", describe(*plan_));
 }
 
-UpscaleReport UpscaleRun::run(const media::NativeSource& source,
-                                     const media::NativeSink& sink,
-                                     const FrameProgress& progress, std::int64_t skip) {
+UpscaleReport UpscaleRun::run(const media::NativeSource& source, const media::NativeSink& sink,
+                              const FrameProgress& progress, std::int64_t skip) {
   UpscaleSettings settings = frames_;
   settings.skip = skip;
   return upscale_native_frames(scenes(), source, sink, settings, progress);

@@ -26,7 +26,7 @@ class UpscaleRun {
 
   /// Upscales a video, as `upscale_frames` does. Its first `skip` frames are done already.
   UpscaleReport run(const media::NativeSource& source, const media::NativeSink& sink,
-                           const FrameProgress& progress = {}, std::int64_t skip = 0);
+                    const FrameProgress& progress = {}, std::int64_t skip = 0);
 
   /// Returns the models as a `SceneModel`, without scene cut detection, colour correction or
   /// resizing. Throws `oasis::Error` (usage) if the request does not suit the models.

@@ -189,7 +189,8 @@ class BatchRun {
 
   std::string identity_of(const std::string& name) {
     std::string& identity = identities_[name];
-    if (identity.empty()) identity = infer::model_identity(infer::find_models(name, options_.denoise));
+    if (identity.empty())
+      identity = infer::model_identity(infer::find_models(name, options_.denoise));
     return identity;
   }
 
@@ -314,8 +315,8 @@ class BatchRun {
     if (one.damaged) {
       made.state = State::damaged;
       // Mark the output, so that the next run reports the damage too.
-      media::mark_result(job.output,
-                         std::string(infer::kDamagedMark) + shared_.work.mark(shared_.models.identity()));
+      media::mark_result(job.output, std::string(infer::kDamagedMark) +
+                                         shared_.work.mark(shared_.models.identity()));
     }
     made.source = one.source;
     made.result = one.run.output;

@@ -126,7 +126,8 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
   const bool exists = is_taken(job.output);
   const bool has_mark = exists && (alone || !fs::is_symlink(job.output, error));
   const std::string work = has_mark ? media::stored_fingerprint(job.output) : "";
-  infer::Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : infer::Mismatch::unknown;
+  infer::Mismatch mismatch =
+      skip ? job.work.compare(work, selected, may_hash) : infer::Mismatch::unknown;
   constexpr const char* redo = "pass --overwrite without --resume";
   if (mismatch == infer::Mismatch::none &&
       !settings(infer::model_of_mark(work)).accepts(infer::settings_of_mark(work), redo)) {
@@ -158,7 +159,7 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
       {infer::Mismatch::model, " with another choice of model:"},
       {infer::Mismatch::settings, " with other settings in model.yaml:"},
       {infer::Mismatch::unknown, skip ? " with other options or another input:"
-                               : ": --resume upscales only what is missing,"}};
+                                      : ": --resume upscales only what is missing,"}};
   const char* remedy =
       alone  ? "--overwrite replaces it"
       : skip ? "--resume --overwrite replaces it, and keeps up-to-date outputs"
@@ -171,7 +172,8 @@ std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& opt
   std::vector<model::ModelFolder> models;
   const std::string name = name_or(options.model, "");
   if (!name.empty()) models = infer::find_models(name, options.denoise);
-  const std::string identity = infer::model_identity(models), request = request_key(options, identity);
+  const std::string identity = infer::model_identity(models),
+                    request = request_key(options, identity);
   std::vector<FileJob> jobs;
   for (const FoundInput& file : found.inputs) {
     FileJob job;

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "infer/run/fingerprint.h"
 #include "jobs/batch/find_inputs.h"
 #include "jobs/file_options.h"
-#include "infer/run/fingerprint.h"
 
 namespace oasis::jobs {
 
@@ -20,11 +20,11 @@ struct FileJob {
   Size source;        ///< A photo's size, from the file's header; 0x0: not known yet.
   /// The estimated work: megapixels in a run of only photos, otherwise kilobytes of input.
   std::int64_t cost = 1;
-  infer::Fingerprint work;      ///< Covers all requested values that the output depends on.
-  bool replace = false;  ///< overwrite an existing output
-  bool done = false;     ///< An earlier run has finished the output.
-  bool damaged = false;  ///< The earlier run found the input damaged.
-  std::string made_by;   ///< The `model_of_mark` of an output that is `done`.
+  infer::Fingerprint work;  ///< Covers all requested values that the output depends on.
+  bool replace = false;     ///< overwrite an existing output
+  bool done = false;        ///< An earlier run has finished the output.
+  bool damaged = false;     ///< The earlier run found the input damaged.
+  std::string made_by;      ///< The `model_of_mark` of an output that is `done`.
 };
 
 /// Creates one job per input, with a unique output path under `options.output`. A file keeps its

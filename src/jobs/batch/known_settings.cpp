@@ -14,7 +14,8 @@ std::map<std::string, catalogue::SettingsHash> known_settings(const FileOptions&
   const std::string name = name_or(options.model, catalogue::default_model());
   const bool named = std::holds_alternative<NamedModel>(options.model);
   if (named || (std::holds_alternative<DefaultModel>(options.model) && infer::is_installed(name))) {
-    known[""] = add(infer::find_models(name, infer::takes_denoise(name) ? options.denoise : std::nullopt));
+    known[""] =
+        add(infer::find_models(name, infer::takes_denoise(name) ? options.denoise : std::nullopt));
   }
   if (named) return known;
   const auto all = catalogue::Catalogue::load();

@@ -241,7 +241,9 @@ std::string request_key(const FileOptions& options, const std::string& named) {
   if (!std::holds_alternative<DefaultModel>(options.model)) return short_hash("named " + named);
   const std::string name = catalogue::default_model();
   if (name.empty()) return short_hash(options.within ? "default auto" : "default");
-  return short_hash("default " + (infer::is_installed(name) ? infer::model_identity(infer::find_models(name)) : name));
+  return short_hash("default " + (infer::is_installed(name)
+                                      ? infer::model_identity(infer::find_models(name))
+                                      : name));
 }
 
 double noise_level(const media::Frame& frame) {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "jobs/file_options.h"
 #include "infer/run/models.h"
+#include "jobs/file_options.h"
 #include "jobs/size_request.h"
 #include "oasis/media/frame.h"
 

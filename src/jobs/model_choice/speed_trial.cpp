@@ -15,9 +15,9 @@
 
 #include "core/clock.h"
 #include "core/files/staged_folder.h"
+#include "infer/run/upscale_run.h"
 #include "infer/scene_driver.h"
 #include "jobs/frame_format.h"
-#include "infer/run/upscale_run.h"
 #include "media/decode/spread_frames.h"
 #include "media/file_kind.h"
 
@@ -132,7 +132,8 @@ double rehearse(const DistillationJob& job, const infer::Models& models, std::in
   };
   const auto start = std::chrono::steady_clock::now();
   const media::NativeSink sink = media::native_sink(*writer);
-  infer::UpscaleRun(models, request, {.quiet = true, .yuv_bytes = sink.layout ? sink.layout->bytes() : 0})
+  infer::UpscaleRun(models, request,
+                    {.quiet = true, .yuv_bytes = sink.layout ? sink.layout->bytes() : 0})
       .run(media::rgb_source(read), sink);
   writer->finish();
   return seconds_since(start) / static_cast<double>(excerpts.size());

@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
-#include "jobs/distillation_job.h"
 #include "infer/run/models.h"
+#include "jobs/distillation_job.h"
 
 // Time estimates, from short runs on this machine.
 namespace oasis::jobs {

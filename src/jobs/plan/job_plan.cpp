@@ -173,9 +173,10 @@ bool has_separate_frames(const FileOptions& options, const EarlierChoices& earli
 
 /// Chooses the chunk length and tiles, or adopts those of `earlier` if they fit in memory. Throws
 /// if nothing fits.
-std::unique_ptr<infer::UpscaleRun> plan_run(const FileOptions& options, const EarlierChoices& earlier,
-                                     const JobPlan& plan, const infer::Models& models,
-                                     infer::UpscaleRequest request) {
+std::unique_ptr<infer::UpscaleRun> plan_run(const FileOptions& options,
+                                            const EarlierChoices& earlier, const JobPlan& plan,
+                                            const infer::Models& models,
+                                            infer::UpscaleRequest request) {
   // `--join` never runs the model, so it needs no memory plan.
   if (options.video_shard.join) return std::make_unique<infer::UpscaleRun>(models, request);
   request.keep_chunk |= earlier.keep_chunk;

@@ -8,21 +8,21 @@
 #include <string>
 #include <vector>
 
+#include "infer/run/upscale_run.h"
 #include "jobs/deadline.h"
 #include "jobs/distillation_job.h"
 #include "jobs/file_options.h"
 #include "jobs/model_choice/model_choice.h"
-#include "infer/run/upscale_run.h"
 #include "media/native_frames.h"
 
 namespace oasis::jobs {
 
 /// What a video job will do: its options, with everything that they leave open resolved.
 struct JobPlan {
-  std::string model;           ///< as `--model` would name it
+  std::string model;                  ///< as `--model` would name it
   infer::ModelRecord model_identity;  ///< see `OpenModels::identity`
-  std::string model_steps;     ///< see `OpenModels::steps`
-  std::string request;         ///< The `request_key` of a batch; empty for a single video.
+  std::string model_steps;            ///< see `OpenModels::steps`
+  std::string request;                ///< The `request_key` of a batch; empty for a single video.
   model::LoadOptions loading;
   media::ReaderOptions reading;
   media::VideoInfo source;

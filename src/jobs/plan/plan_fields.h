@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <string>
 
-#include "jobs/file_options.h"
 #include "infer/run/fingerprint.h"
+#include "jobs/file_options.h"
 #include "jobs/plan/job_plan.h"
 #include "jobs/resume/journal.h"
 

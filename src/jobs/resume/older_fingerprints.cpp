@@ -38,8 +38,8 @@ std::string released_mark(const FileRequest& request, bool photo, const Journal:
     return box ? fmt::format("{}x{}", box->width, box->height) : "";
   };
   constexpr std::int64_t scale_of_all_models = 4;
-  const Size tile =
-      options.tile == Size{} ? scene.tiles.tile : infer::divided_up(options.tile, scale_of_all_models);
+  const Size tile = options.tile == Size{} ? scene.tiles.tile
+                                           : infer::divided_up(options.tile, scale_of_all_models);
   std::string facts = fmt::format(
       "{} {} {} {} {} {} {} {} {} {} {} {} {}x{}", kPhotoVersion, request.input.filename().string(),
       values.at("state of the input"), request.model, options.frames.strength,

@@ -55,8 +55,9 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   }
   if (work["model"] == "automatic") {  // written by release ec361b7
     const std::string& model = settled["model"];
-    work["model"] = is_newer(model, folder / "journal.json") ? model + " before it was changed"
-                                                             : infer::model_identity(infer::find_models(model));
+    work["model"] = is_newer(model, folder / "journal.json")
+                        ? model + " before it was changed"
+                        : infer::model_identity(infer::find_models(model));
   }
   work["device"] = device_of(work["device"]);
   // Releases up to 7251765f always used direct convolution, and did not record it.

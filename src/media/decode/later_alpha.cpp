@@ -34,9 +34,7 @@ ClipAlpha::Planes read_later_alpha(const std::string& path, const VideoInfo& inf
   options.threads = threads;
   options.allow_hdr = options.quiet = true;
   options.transparency = Transparency::keep;
-  const auto open = [&] {
-    return StreamReader(path, options, /*judges_alpha=*/false);
-  };
+  const auto open = [&] { return StreamReader(path, options, /*judges_alpha=*/false); };
   // The frames of an animation may store only what has changed, so it is decoded from its start.
   const bool seeks = info.codec_name != "gif" && info.codec_name != "apng";
   const auto frame_at = [&](double sought, double seconds) {

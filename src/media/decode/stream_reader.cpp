@@ -41,13 +41,8 @@ void decode_on(const std::string& hardware, AVCodecContext& decoder) {
 
 }  // namespace
 
-StreamReader::StreamReader(const std::string& path, const ReaderOptions& options,
-                           bool judges_alpha)
-    : path_(path),
-      options_(options),
-      source_(path),
-      packet_(new_packet()),
-      picture_(new_frame()) {
+StreamReader::StreamReader(const std::string& path, const ReaderOptions& options, bool judges_alpha)
+    : path_(path), options_(options), source_(path), packet_(new_packet()), picture_(new_frame()) {
   quiet_ = options.quiet;
   const int index = find_video_stream();
   if (index < 0) {

@@ -18,7 +18,8 @@ using OptionChanges = std::map<std::string, std::function<void(FileOptions&)>>;
 
 const std::filesystem::path kFingerprintedInput = test::source_dir() + "/samples/sample.mp4";
 
-infer::Fingerprint fingerprint_after(const std::function<void(FileOptions&)>& change, Product product) {
+infer::Fingerprint fingerprint_after(const std::function<void(FileOptions&)>& change,
+                                     Product product) {
   FileOptions options;
   change(options);
   return fingerprint_of({options, kFingerprintedInput, ""}, product);

@@ -52,8 +52,8 @@ TEST_F(LearningRateKey, TheLastOverrideWins) {
 TEST_F(LearningRateKey, BothSpellingsInOnePlaceAreAnError) {
   extend("both.yaml", "config.yaml", "optimizer:\n  rate: 0.5\n  lr: 0.5");
   extend("child.yaml", "both.yaml", "optimizer: {lr: 0.25}");
-  const auto names_both = ::testing::HasSubstr(
-      "both.yaml:4: 'optimizer.lr' is another spelling of 'optimizer.rate'");
+  const auto names_both =
+      ::testing::HasSubstr("both.yaml:4: 'optimizer.lr' is another spelling of 'optimizer.rate'");
   EXPECT_THAT(refusal_of("both.yaml"), names_both);
   EXPECT_THAT(refusal_of("both.yaml", {"optimizer.lr=0.25"}), names_both);
   EXPECT_THAT(refusal_of("child.yaml"), names_both);
