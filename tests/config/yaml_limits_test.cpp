@@ -5,11 +5,13 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "config/config_node.h"
 #include "config/description.h"
+#include "config/yaml_tree.h"
 #include "support/folder_test.h"
 #include "support/paths.h"
 #include "support/programs.h"
@@ -188,7 +190,8 @@ TEST(YamlValues, DumpsWhatTheLibraryDumps) {
     texts.push_back(test::read_file(file.path()));
   }
   for (const std::string& text : texts) {
-    EXPECT_EQ(ConfigNode::parse(text, "x").dump(), YAML::Dump(YAML::Load(text)) + "\n");
+    const YamlPointer tree = parse_yaml(text, {std::make_shared<const std::string>("x"), 1});
+    EXPECT_EQ(dump_yaml(*tree), YAML::Dump(YAML::Load(text)) + "\n");
   }
 }
 

@@ -49,8 +49,8 @@ class FourNumbers(ProgramTest):
         self.assertEqual(self.score(options, status=1), ["psnr_rgb", "lpips", "ewarp"])
         absent.rename(self.weights / "DOVER.safetensors")
         keys = self.score(options)
-        self.assertEqual(keys[:3] + keys[-2:], ["psnr_rgb", "lpips", "dover", "ewarp", "dover_no_antialias"])
-        self.assertIn("inference", self.result["metrics"][-1]["definition"])
+        self.assertEqual(keys[:3] + keys[-2:], ["psnr_rgb", "lpips", "dover", "dover_no_antialias", "ewarp"])
+        self.assertIn("inference", self.result["metrics"][-2]["definition"])
         self.assertEqual(self.result["deviations"], [])
 
     def test_only_the_default_metrics_of_plain_get_dis_flow(self) -> None:

@@ -176,7 +176,7 @@ TEST_P(KilledRuns, GiveTheSameFileWhenKilledAtTheEnd) {
 }
 
 INSTANTIATE_TEST_SUITE_P(
-    infer::Models, KilledRuns,
+    Models, KilledRuns,
     testing::Values(
         KilledModel{"SingleFrames", test::compat_dir() + "/ec361b7/models/compact --threads 1", 1},
         KilledModel{"Chunks",

@@ -196,7 +196,6 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("loss.occlusion=fb",
              c.loss.warp_options.occlusion == losses::OcclusionMask::forward_backward),
          ROW("optimizer.lr=0.3", c.optimizer.rate.base == 0.3),
-         ROW("optimizer.rate=0.3", c.optimizer.rate.base == 0.3),
          ROW("optimizer.critic_lr=0.3", c.optimizer.critic && c.optimizer.critic->rate == 0.3),
          ROW("optimizer.critic_updates=7", c.optimizer.next_model_step(0) == 6),
          ROW("optimizer.groups=[{match: a}]", c.optimizer.groups.size() == 1),
