@@ -361,7 +361,7 @@ class CheckpointModel final : public model::CheckpointFiles,
   fs::path folder_;
   train::TrainingState state_;
   train::SavedWeights weights_;
-  train::ModelRecipe recipe_;
+  train::SavedRecipe recipe_;
   model::ModelFolder start_;
   HashCache start_hashes_;
   bool by_file_hashes_;

@@ -21,8 +21,8 @@ class SavedRun {
         run_(run_of_checkpoint(checkpoint)),
         config_(config::ConfigNode::parse(state.config, checkpoint / "state.json")) {}
 
-  train::ModelRecipe recipe() const {
-    train::ModelRecipe saved = train::read_saved_recipe(config_);
+  train::SavedRecipe recipe() const {
+    train::SavedRecipe saved = train::read_saved_recipe(config_);
     if (saved.pretrain != train::Pretraining::off) {
       refuse(
           "this is a checkpoint of pretraining, which cannot upscale: finish the run, and train "
@@ -93,7 +93,7 @@ class SavedRun {
                     checkpoint_.string(), likeliest.string()));
   }
 
-  std::string find_head_map(const train::ModelRecipe& saved) const {
+  std::string find_head_map(const train::SavedRecipe& saved) const {
     if (!origin_.head_map.empty()) return train::saved_head_map(origin_, checkpoint_);
     if (train::is_named_head_map(saved.head_map)) {
       return train::resolve_head_map(saved, model::read_model_description(saved.start), run_);
@@ -118,9 +118,9 @@ fs::path run_of_checkpoint(const fs::path& checkpoint) {
   return fs::weakly_canonical(fs::absolute(checkpoint)).parent_path().parent_path();
 }
 
-train::ModelRecipe checkpoint_recipe(const fs::path& checkpoint,
+train::SavedRecipe checkpoint_recipe(const fs::path& checkpoint,
                                      const train::TrainingState& state) {
-  train::ModelRecipe recipe = SavedRun(checkpoint, state).recipe();
+  train::SavedRecipe recipe = SavedRun(checkpoint, state).recipe();
   recipe.precision = state.precision;
   recipe.adapter = state.adapter;
   return recipe;

@@ -20,7 +20,7 @@ std::filesystem::path run_of_checkpoint(const std::filesystem::path& checkpoint)
 /// head map are updated to where those files are now. Throws `LostStart` if the start model is
 /// missing or has changed, and `oasis::Error` (usage) for a checkpoint of pretraining or of a
 /// custom model.
-train::ModelRecipe checkpoint_recipe(const std::filesystem::path& checkpoint,
+train::SavedRecipe checkpoint_recipe(const std::filesystem::path& checkpoint,
                                      const train::TrainingState& state);
 
 }  // namespace oasis::catalogue

@@ -23,6 +23,7 @@
 #include "model/bicubic_x4.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 
 namespace oasis::distill {
 namespace fs = std::filesystem;
@@ -159,8 +160,8 @@ double DistillationRun::rehearse(const infer::Models& student) {
 }
 
 LearningPlan DistillationRun::plan() {
-  const auto start =
-      train::make_trainable_model(settings(LearningPlan(), like_.start), device_).model;
+  const train::TrainConfig of_start = settings(LearningPlan(), like_.start);
+  const auto start = of_start.kind->make_model(of_start, device_, {}).model;
   start->save(start_folder(), {start->trained().begin(), start->trained().end()}, {},
               "before it learned");
   set_student_scale(start_folder(), teacher_.scale());

@@ -5,14 +5,12 @@
 #include <algorithm>
 
 #include "core/table.h"
-#include "model/oasis/flop_count.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/wan_dit_config.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/device.h"
 #include "oasis/model/adapter.h"
 #include "train/lpips_sampling.h"
-#include "train/start_model.h"
 #include "train/training_plan.h"
 #include "trainable/lora.h"
 
@@ -234,19 +232,6 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   plan.losses = static_cast<std::int64_t>(frames);
   plan.work = static_cast<std::int64_t>(most - kept);
   return plan;
-}
-
-double least_cpu_days(const TrainConfig& config) {
-  if (config.network) return 0;  // small enough for a CPU
-  const auto about = describe_start(config);
-  const auto& data = config.data;
-  const auto macs =
-      model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));
-  const double dit = config.parts == TrainedParts::decoder ? 0 : macs.dit.total();
-  const double decoder = config.is_latent_only() ? 0 : macs.decode;
-  const double samples = static_cast<double>(config.steps * config.global_batch);
-  // A backward pass computes at least as much as the forward pass.
-  return samples * 2 * 2 * (dit + decoder) / 1e12 / 86400;
 }
 
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world,

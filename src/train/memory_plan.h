@@ -54,10 +54,6 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 /// run of `world` ranks. `config.recompute` is not `automatic`.
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world);
 
-/// Days that the run takes on a CPU that does 10^12 operations a second in matrix products: more
-/// than nearly all do.
-double least_cpu_days(const TrainConfig& config);
-
 /// A table of plans for cards of 16 to 141 GB (10^9 bytes); for each the fastest that the
 /// configuration allows. It fits a terminal of `width` columns; 0 means no limit.
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world,

@@ -10,10 +10,9 @@
 #include "config/shipped_config.h"
 #include "core/files/bundled_models.h"
 #include "core/files/home_path.h"
-#include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/model_files.h"
-#include "train/config/sections.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
 
@@ -23,23 +22,21 @@ namespace {
 namespace fs = std::filesystem;
 
 void require_trainable(const config::ConfigNode& root, const std::string& name,
-                       const std::string& family) {
+                       const std::string& family, bool allows_per_frame) {
   const bool per_frame = family == "realesrgan";
   if (!per_frame && family != "oasis") {
     root.fail("start", fmt::format("{} is a {} model; OASIS models and Compact networks can be "
                                    "trained",
                                    name, family));
   }
-  if (per_frame && !root.has("network")) {
+  if (per_frame && !allows_per_frame) {
     root.fail("start", fmt::format("{} is a per-frame network, and this configuration trains "
                                    "OASIS: use student.yaml",
                                    name));
   }
 }
 
-}  // namespace
-
-StartModel find_start(const config::ConfigNode& root) {
+StartModel locate_start(const config::ConfigNode& root, bool allows_per_frame) {
   const std::string name = root.text("start");
   StartModel start;
   const fs::path output = path_from(root.text("output"));
@@ -52,32 +49,27 @@ StartModel find_start(const config::ConfigNode& root) {
     if (!path.empty()) start.path = path;
     if (start.path.empty()) {
       if (const model::Family* family = model::family_without_files(name)) {
-        require_trainable(root, name, family->name);
+        require_trainable(root, name, family->name, allows_per_frame);
       }
       if (!entry || !entry->upscales) return {path_from(name), ""};
-      require_trainable(root, name, entry->convert.empty() ? "oasis" : entry->convert);
+      require_trainable(root, name, entry->convert.empty() ? "oasis" : entry->convert,
+                        allows_per_frame);
       return {entry->name, entry->name, true, entry->scale};
     }
   }
   const model::ModelCard card = catalogue::model_at(start.path).card;
-  require_trainable(root, name, card.family);
+  require_trainable(root, name, card.family, allows_per_frame);
   start.known = true;
   start.scale = card.scale;
   return start;
 }
 
-std::optional<model::ModelFolder> find_custom_start(const config::ConfigNode& root) {
-  if (!CheckpointFolder(path_from(root.text("output"))).steps().empty()) return {};
-  const std::string name = root.text("start");
-  const fs::path path = catalogue::locate_model(path_from(name)).path;
-  if (path.empty() || catalogue::model_at(path).card.family != model::kCustomFamily) {
-    root.fail("start",
-              fmt::format("start: {} is {}. Name an earlier result of this custom model, or set "
-                          "start to off. {}",
-                          name, path.empty() ? "missing" : "not a custom model", kAdapterAdvice));
-  }
-  model::ModelFolder start = catalogue::model_at(path);
-  check_files(start);
+}  // namespace
+
+StartModel find_start(const config::ConfigNode& root, TrainConfig& config, bool allows_per_frame) {
+  StartModel start = locate_start(root, allows_per_frame);
+  config.start = start.path;
+  config.scale = start.scale;
   return start;
 }
 
@@ -126,28 +118,12 @@ MissingFile missing_start(const TrainConfig& config) {
     const bool ships = fs::exists(name) || !config::find_shipped_config(name).empty();
     return {config.start, use, ships ? "oasis-train --config " + as_typed(name) : ""};
   }
-  if (config.replaces_encoder) {
-    return {config.start,
-            "start: a trained model, made by oasis-convert wan --trained (docs/training.md)"};
-  }
-  const bool mistyped = start != catalogue::kWanStart && !trains_decoder(config.parts) &&
-                        config.pretrain == Pretraining::off &&
-                        !catalogue::nearest_model(start).empty();
-  if (config.network || mistyped) return {config.start, use};
-  if (config.pretrain != Pretraining::off) {
-    return {config.start, use, "oasis-convert init --size mini " + as_typed(start)};
-  }
-  if (!trains_decoder(config.parts)) {
-    return {config.start, use, "oasis-convert wan " + as_typed(start), kWanEntries};
-  }
-  if (config.parts == TrainedParts::decoder) {
-    return {config.start, use,
-            "oasis-convert student --model runs/stage2/model " + as_typed(start)};
-  }
-  return {config.start, use, "oasis-convert init " + as_typed(start)};
+  MissingFile missing{config.start, use};
+  config.kind->explain_missing_start(config, missing);
+  return missing;
 }
 
-void apply_scale(const config::ConfigNode& root, TrainConfig& config) {
+void apply_scale(const config::ConfigNode& root, TrainConfig& config, const char* advice) {
   config.data.width -= config.data.width % config.scale;
   config.data.height -= config.data.height % config.scale;
   const std::string& name = config.degradation;
@@ -157,8 +133,7 @@ void apply_scale(const config::ConfigNode& root, TrainConfig& config) {
   if (scale == config.scale) return;
   root.fail("degradation",
             fmt::format("{} has scale {}, but the model is x{}: remove its key scale{}", name,
-                        scale, config.scale,
-                        config.network && config.start.empty() ? ", or set network.scale" : ""));
+                        scale, config.scale, advice));
 }
 
 }  // namespace oasis::train

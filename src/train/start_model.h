@@ -19,19 +19,17 @@ struct StartModel {
 };
 
 /// Finds the model that the key `start` names, as `--model` would, but downloads nothing. For a
-/// resumed run, returns the copy of the start model that the run keeps. Throws `oasis::Error`
-/// (usage) if the configuration `root` cannot train that kind of model.
-StartModel find_start(const config::ConfigNode& root);
+/// resumed run, returns the copy of the start model that the run keeps. Sets `config.start` and
+/// `config.scale`. Throws `oasis::Error` (usage) unless it is an OASIS model, or a per-frame
+/// network with `allows_per_frame`.
+StartModel find_start(const config::ConfigNode& root, TrainConfig& config,
+                      bool allows_per_frame = false);
 
 /// Whether there is a model folder or checkpoint at this path, and it has the VAE's encoder.
 bool has_wan_encoder(const std::filesystem::path& model);
 
 /// Whether the model folder or checkpoint has this weight file.
 bool model_has(const std::filesystem::path& model, const char* name);
-
-/// For a run that trains a user's custom model: returns the saved model that the key `start` names,
-/// which supplies the initial weights. Returns nothing if the run has a checkpoint to resume from.
-std::optional<model::ModelFolder> find_custom_start(const config::ConfigNode& root);
 
 /// Reads the architecture and settings of the OASIS model from which the run starts. `config.start`
 /// may be a model folder or a training checkpoint.
@@ -53,7 +51,7 @@ std::filesystem::path original_start(const TrainConfig& config);
 MissingFile missing_start(const TrainConfig& config);
 
 /// Rounds the crop size down to a multiple of the model's scale, and rejects a degradation file
-/// with a different scale.
-void apply_scale(const config::ConfigNode& root, TrainConfig& config);
+/// with a different scale. `advice` is appended to that error.
+void apply_scale(const config::ConfigNode& root, TrainConfig& config, const char* advice = "");
 
 }  // namespace oasis::train

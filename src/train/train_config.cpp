@@ -5,7 +5,6 @@
 #include <sstream>
 
 #include "catalogue/install.h"
-#include "catalogue/locate_model.h"
 #include "catalogue/usual_paths.h"
 #include "config/read_value.h"
 #include "config/shipped_config.h"
@@ -15,6 +14,7 @@
 #include "core/threads.h"
 #include "oasis/core/error.h"
 #include "train/config/sections.h"
+#include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
 #include "train/run/missing_files.h"
 #include "train/start_model.h"
@@ -26,14 +26,7 @@ using config::ConfigNode;
 namespace fs = std::filesystem;
 
 void read_train(const ConfigNode& node, TrainConfig& config) {
-  if (config.trains_oasis() || config.supplied.model) {
-    read(node, "recompute", config.recompute, recompute_names());
-  }
-  if (config.trains_oasis()) {
-    read(node, "parts", config.parts, part_names());
-    read(node, "condition_dropout", config.condition_dropout, 0, 1);
-    read(node, "decoded_frames", config.decoded_frames, 0);
-  }
+  config.kind->read_train(node, config);
   read(node, "offload", config.offload,
        {{"auto", Offload::automatic}, {"off", Offload::off}, {"on", Offload::on}});
   read(node, "clean_fraction", config.clean_fraction, 0, 1);
@@ -60,21 +53,6 @@ void read_batch(const ConfigNode& node, TrainConfig& config) {
     node.fail("micro", fmt::format("batch.global {} is not a multiple of batch.micro {}",
                                    config.global_batch, config.micro_batch));
   }
-}
-
-DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
-  DistilConfig distil;
-  distil.teacher = path_from(node.text("teacher"));
-  if (const fs::path found = catalogue::locate_model(distil.teacher).path; !found.empty()) {
-    distil.teacher = found;
-  }
-  if (!has_wan_encoder(distil.teacher)) {
-    missing.push_back({distil.teacher, "distil.teacher: a model with the Wan encoder",
-                       "oasis-convert wan " + as_typed(distil.teacher), kWanEntries});
-  }
-  read(node, "share", distil.share, 0, 1);
-  node.reject_unknown();
-  return distil;
 }
 
 void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missing& missing) {
@@ -105,6 +83,8 @@ void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missi
   }
 }
 
+}  // namespace
+
 void read_target_sharpening(const ConfigNode& root, TrainConfig& config) {
   if (!root.has("sharpen")) return;
   data::SharpenOptions sharpen;
@@ -116,8 +96,8 @@ void read_target_sharpening(const ConfigNode& root, TrainConfig& config) {
   if (config.teacher.empty() && sharpen.strength > 0) config.sharpen = sharpen;
 }
 
-/// What a network that sees single frames learns to make.
-void read_target(const ConfigNode& root, TrainConfig& config) {
+void read_teacher_or_sharpening(const ConfigNode& root, TrainConfig& config) {
+  if (config.supplied.samples) return;
   config.teacher = root.text("teacher", "");
   read_frames(root, "teacher_frames", config.teacher_frames);
   read_target_sharpening(root, config);
@@ -127,86 +107,16 @@ void read_target(const ConfigNode& root, TrainConfig& config) {
   }
 }
 
-/// Which heads of the transformer see what.
-void read_heads(const ConfigNode& root, TrainConfig& config, Missing& missing) {
-  config.head_map = config::small_letters(root.text("head_map"));
-  if (!is_named_head_map(config.head_map)) {
-    config.head_map =
-        existing(root, "head_map", "head_map: a file, start, all_global, all_intra or all_window",
-                 missing)
-            .string();
-  }
-  if (!root.has("rho")) return;
-  read(root, "rho", config.rho.emplace(), 0, 1);
-  if (config.head_map != "start") {
-    root.fail("rho",
-              "rho is the fraction of global heads that routing keeps: it needs head_map: start");
-  }
+void require_latent_frames(const ConfigNode& root, TrainConfig& config) {
+  if (root.has("data")) read_frames(root.child("data"), "frames", config.data.frames);
 }
 
-/// What may be done otherwise than in the paper, which depends on the parts that learn.
-void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing) {
-  const bool decoder_alone = config.parts == TrainedParts::decoder;
-  read(root, "projector_init", config.projector_init.ridge,
-       {{"keep", false}, {"ridge", true}, {"replace_encoder", true}});
-  read(root, "projector_init_samples", config.projector_init.samples, 1);
-  read(root, "projector", config.projector_learns, {{"learns", true}, {"frozen", false}});
-  if (config.projector_init.ridge && decoder_alone) {
-    root.fail("projector_init", fmt::format("projector_init: {} needs train.parts: dit or all",
-                                            root.text("projector_init")));
-  }
-  if (!config.supplied.samples) read_target_sharpening(root, config);
-  if (config.decoded_frames == 1 && config.loss.warp > 0) {
-    root.fail("train.decoded_frames",
-              "loss.warp compares frames: set train.decoded_frames to 2 or more, or "
-              "loss.warp to off");
-  }
-  if (root.has("lora")) {
-    if (!trains_dit(config.parts)) {
-      root.fail("lora", "lora adapts the transformer: it needs train.parts: dit or all");
-    }
-    config.lora = read_lora(root.child("lora"));
-  }
-  if (!root.has("distil")) return;
-  config.distil = read_distil(root.child("distil"), missing);
-  if (!decoder_alone) {
-    root.fail("distil", "distil trains only the decoder: it needs train.parts: decoder");
-  }
-  if (config.loss.latent > 0) {
-    root.fail("distil", "distil decodes the target latent directly: it needs loss.latent: off");
-  }
-  if (config.needs_framewise_decoder()) {
-    root.fail("distil", "distil cannot go with train.decoded_frames or loss.equivariance");
-  }
+void refuse_muon(const ConfigNode& root, const TrainConfig& config) {
+  if (config.optimizer.muon_rate == 0) return;
+  root.fail("optimizer.muon",
+            "optimizer.muon is only for pretrain: dit or decoder, and train.parts: all or "
+            "decoder; remove the key");
 }
-
-void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
-  if (!config.data.validation.empty()) {
-    root.fail("data.validation",
-              "pretrain does not upscale, so it cannot be validated: remove data.validation");
-  }
-  if (config.evaluation) {
-    root.fail("evaluation", "pretrain does not upscale, so it cannot be scored: remove evaluation");
-  }
-  if (config.loss.equivariance > 0) {
-    root.fail("loss.equivariance", "pretrain does not restore LQ frames: remove loss.equivariance");
-  }
-  if (config.loss.projected_target) {
-    root.fail("loss.latent_target",
-              "pretrain does not use the projector: remove loss.latent_target");
-  }
-  if (config.pretrain == Pretraining::decoder && config.loss.latent > 0) {
-    root.fail("loss.latent",
-              "pretrain: decoder does not change the latent: set loss.latent to off");
-  }
-  if (config.pretrain == Pretraining::dit && config.loss.needs_video()) {
-    root.fail("loss",
-              "pretrain: dit decodes no frames, and loss.latent weights its flow matching loss: "
-              "set pixel, gradient, frame_difference, lpips, dists, adversarial and warp to off");
-  }
-}
-
-}  // namespace
 
 fs::path find_config(const fs::path& name) {
   const fs::path shipped = fs::exists(name) ? fs::path() : config::find_shipped_config(name);
@@ -249,26 +159,8 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   read(root, "seed", seed, 0);
   config.stage = static_cast<int>(stage);
   config.seed = static_cast<std::uint64_t>(seed);
-  StartModel start;
-  if (supplied.model) {
-    refuse_keys_of_oasis(root);
-    if (root.has("start") && reads_custom) config.custom_start = find_custom_start(root);
-  } else {
-    if (root.has("start") || !root.has("network")) start = find_start(root);
-    config.start = start.path;
-    config.scale = start.scale;
-    if (root.has("network")) {
-      config.network = read_network(root.child("network"), start.known, config.scale);
-    } else {
-      read(root, "pretrain", config.pretrain, pretraining_names());
-    }
-  }
-  if (config.trains_oasis()) {
-    read_heads(root, config, missing);
-    read(root, "routing_samples", config.routing_samples, 1);
-    read_network_settings(root, config);
-    root.has("adapter");  // The section is read once the start model is at hand.
-  }
+  config.kind = choose_kind(root, supplied);
+  const StartModel start = config.kind->read_model(root, config, missing);
   config.precision = "bf16";
   read(root, "precision", config.precision, {{"auto", "auto"}, {"fp32", "fp32"}, {"bf16", "bf16"}});
   read_train(section("train"), config);
@@ -280,33 +172,14 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   read_batch(section("batch"), config);
   config.data =
       read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
-  // Only the latent of OASIS needs 4n+1 frames.
-  if (!config.network && !supplied.model) read_frames(section("data"), "frames", config.data.frames);
   if (!supplied.samples || root.has("degradation"))
     config.degradation = read_degradation(root, file);
-  const bool pretrains = config.pretrain != Pretraining::off;
-  config.loss =
-      read_loss(root.child("loss"), config.trains_oasis() || pretrains, supplied, missing);
-  apply_scale(root, config);
+  config.loss = read_loss(root.child("loss"), *config.kind, supplied, missing);
   config.evaluation = read_evaluation(root, missing);
   find_best_metric_weights(root, config, missing);
   config.optimizer = read_optimizer(section("optimizer"), config.steps);
-  if (config.trains_oasis()) {
-    read_variants(root, config, missing);
-  } else if (pretrains) {
-    check_pretraining(root, config);
-    if (config.pretrain != Pretraining::dit && root.has("latent_noise")) {
-      read(root, "latent_noise", config.latent_noise.emplace(), 0, 10);
-    }
-  } else if (!supplied.samples) {
-    read_target(root, config);
-  }
-  if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit &&
-      config.pretrain != Pretraining::decoder && !trains_decoder(config.parts)) {
-    root.fail("optimizer.muon",
-              "optimizer.muon is only for pretrain: dit or decoder, and train.parts: all or "
-              "decoder; remove the key");
-  }
+  config.kind->read_rest(root, config, missing);
+  apply_scale(root, config);
   root.has("custom");  // The section is a known key even where it is ignored.
   root.reject_unknown();
   if (reads_custom) config.needs = configure_extensions(root, supplied);
@@ -382,7 +255,13 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
     missing.clear();
   }
   if (!missing.empty()) throw Error(ExitCode::usage, describe_missing(file.string(), missing));
-  if (use == ConfigUse::training) configure_adapter(root, config);
+  if (use == ConfigUse::training) {
+    config.kind->read_start(root, config);
+    if (config.optimizer.adapter_rate && !config.adapter_needs.instance) {
+      root.child("optimizer")
+          .fail("adapter_lr", "optimizer.adapter_lr needs an adapter: set adapter.name");
+    }
+  }
   // This serves the work of a single process. `Trainer` sizes its loader again, for each rank.
   size_loader(config, cpu_count(), available_memory() / 2);
   return config;

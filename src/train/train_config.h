@@ -143,18 +143,6 @@ struct LossConfig {
   }
 };
 
-/// `projector_init:`, what becomes of a projector that was never initialised nor trained.
-struct ProjectorInit {
-  bool ridge = false;          ///< `ridge`: fitted before training begins; `keep`: left as it is
-  std::int64_t samples = 100;  ///< training samples of the fit
-};
-
-/// `distil:`, a light decoder that learns from the Wan VAE on the VAE's own latents.
-struct DistilConfig {
-  std::filesystem::path teacher;  ///< model folder with `vae_encoder.safetensors`
-  double share = 0.5;  ///< of the loss that compares with the teacher's frames; the rest with HQ
-};
-
 /// Which parts of a run the program supplies (`Extensions`), so that the file need not.
 struct Supplied {
   bool model = false;
@@ -170,18 +158,23 @@ struct AdapterNeeds {
   std::shared_ptr<const model::Adapter> instance;  ///< only for `activation_bytes`; may be null
 };
 
+class RunKind;
+
+/// Returns the paper's kind of run, with its default settings.
+std::shared_ptr<RunKind> oasis_run();
+
 /// A training run, as its YAML file describes it (docs/configuration.md lists every key).
 struct TrainConfig : ModelRecipe {
+  /// The kind of run, with its own settings. Copies share it; it is constant once the keys are
+  /// read.
+  std::shared_ptr<RunKind> kind = oasis_run();
   std::filesystem::path output;  ///< folder of checkpoints, log, pictures and the result
-  /// Whose pictures such a network learns to make, as `oasis-infer --model` takes it; empty: the
-  /// target is HQ.
+  /// The model whose output a per-frame network or a custom model learns, as `oasis-infer --model`
+  /// takes it; empty: the target is HQ.
   std::string teacher;
   /// Frames of a sample that is packed with a teacher which sees several at once, 4n+1.
   std::int64_t teacher_frames = 17;
   std::optional<data::SharpenOptions> sharpen;  ///< of HQ without a teacher; none: as it is
-  /// Deviation of the noise on the latents that a pretrained decoder reads; none: the part's
-  /// default.
-  std::optional<double> latent_noise;
   std::int64_t steps = 25000;
   std::int64_t save_every = 500;
   std::int64_t keep_last = 3;            ///< checkpoints
@@ -191,11 +184,7 @@ struct TrainConfig : ModelRecipe {
   double rank_timeout_seconds = 30;      ///< without a sign of life a rank counts as dead
   Recompute recompute = Recompute::automatic;
   Offload offload = Offload::automatic;
-  /// Share of the samples, drawn at random, whose light conditional decoder sees no LQ frames: it
-  /// then has to learn to use the latent, hence the transformer, beside them.
-  double condition_dropout = 0;
   double clean_fraction = 0;  ///< of the samples, whose LQ is HQ downscaled by bicubic instead
-  std::int64_t decoded_frames = 0;  ///< how many frames of each sample are decoded; 0: all
   std::int64_t validate_every = 500;
   std::int64_t validation_frames = 17;  ///< of each validation clip
   BestConfig best;
@@ -207,14 +196,9 @@ struct TrainConfig : ModelRecipe {
   std::string degradation_settings;    ///< the result of `config::degradation_settings`
   LossConfig loss;
   AdamWOptions optimizer;
-  std::optional<DistilConfig> distil;  ///< none: the decoder learns in the whole model
-  ProjectorInit projector_init;
-  std::int64_t routing_samples = 50;  ///< the clips on which an untrained start is routed
 
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
 
-  /// The result that a custom model starts from, until its run has a checkpoint. `start` is empty.
-  std::optional<model::ModelFolder> custom_start;
   Supplied supplied;
   ExtensionNeeds needs;  ///< the result of `supplied.configure`, plus an adapter's frozen bytes
   AdapterNeeds adapter_needs;
@@ -222,10 +206,6 @@ struct TrainConfig : ModelRecipe {
   /// The trained parameters that the program's own code adds to those of the stock model.
   std::int64_t added_parameters() const {
     return needs.trained_parameters + adapter_needs.trained_parameters;
-  }
-
-  bool trains_oasis() const {
-    return !network && !supplied.model && pretrain == Pretraining::off;
   }
 
   /// `data.train_options` or `data.validation_options`, with what both have in common.
@@ -240,16 +220,8 @@ struct TrainConfig : ModelRecipe {
   bool custom_losses_need_video() const { return supplied.losses && needs.frames; }
 
   /// Whether no loss reads frames, so that a step of OASIS does not run the decoder.
-  bool is_latent_only() const {
-    return trains_oasis() && !custom_losses_need_video() && !loss.needs_video() &&
-           loss.equivariance == 0;
-  }
-
-  bool needs_framewise_decoder() const { return decoded_frames > 0 || loss.equivariance > 0; }
-
-  bool needs_target_latent() const {
-    return loss.latent > 0 || (needs.target_latent && (trains_oasis() || supplied.model));
-  }
+  bool is_latent_only() const;
+  bool needs_target_latent() const;
 
   /// Whether the start folder must have the Wan encoder.
   bool needs_encoder() const {

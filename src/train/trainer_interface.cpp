@@ -13,7 +13,6 @@ Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> s
                  const Extensions& extensions, std::shared_ptr<TestSets> test_sets) {
   config.precision = training_precision(config, device);
   set_tf32_for(config.precision);
-  config.supplied.model = extensions.model != nullptr;
   config.supplied.losses = extensions.losses != nullptr;
   plan_loader(config, device, *comm);
   loop_ = std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),

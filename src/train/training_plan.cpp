@@ -8,12 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/format_size.h"
 #include "core/gpu_inventory.h"
 #include "core/gpu_memory.h"
 #include "core/memory.h"
 #include "model/oasis/flop_count.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
 #include "train/memory_plan.h"
 #include "train/start_model.h"
@@ -289,22 +291,21 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
   return plan;
 }
 
+std::int64_t training_ram(TrainConfig config, c10::Device device, Comm& comm, int ranks) {
+  if (device.is_cpu()) {
+    config.recompute = plan_for_cpu(config).recompute;
+    return ranks * plan_memory(describe_start(config), config, comm.world()).peak();
+  }
+  const TrainingRoom budget = budget_of_all_ranks(device, comm);
+  const TrainingPlan plan = fastest_plan(describe_start(config), config, budget);
+  return plan.of_host(budget) - plan.loader;
+}
+
 void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
   if (!config.data.automatic_threads) return;
   const MachineShare share = share_of_machine(comm);
   const std::int64_t ram = available_memory();
-  // The RAM that training needs apart from the data loader. It is estimated below for an OASIS
-  // model, and assumed to be half of the available RAM for other models.
-  std::int64_t others = ram / 2;
-  if (config.trains_oasis() && device.is_cpu()) {
-    TrainConfig planned = config;
-    planned.recompute = plan_for_cpu(config).recompute;
-    others = share.ranks * plan_memory(describe_start(config), planned, comm.world()).peak();
-  } else if (config.trains_oasis()) {
-    const TrainingRoom budget = budget_of_all_ranks(device, comm);
-    const TrainingPlan plan = fastest_plan(describe_start(config), config, budget);
-    others = plan.of_host(budget) - plan.loader;
-  }
+  const std::int64_t others = config.kind->ram_bytes(config, device, comm, share.ranks);
   size_loader(config, share.cpus, (ram - ram / 10 - others) / share.ranks, comm.world());
   if (comm.rank() != 0) return;
   log::info("data loader: {} threads and {} prefetched samples per process", config.data.threads,
@@ -332,6 +333,13 @@ void require_training_room(const TrainConfig& config, c10::Device device, int wo
 void require_training_room(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, int world) {
   if (!device.is_cpu()) fitting_plan(trained, config, budget_of_this_rank(device, world));
+}
+
+void require_ram(const TrainConfig& config, std::int64_t ram, const char* remedy) {
+  if (ram <= available_memory()) return;
+  throw Error(ExitCode::out_of_memory,
+              fmt::format("{} needs about {} of RAM, more than is available: {}",
+                          config.output.string(), format_size(ram), remedy));
 }
 
 }  // namespace oasis::train

@@ -87,6 +87,10 @@ TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& 
 TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, Comm& comm);
 
+/// Estimates the RAM in which this machine's `ranks` train an OASIS model, without their data
+/// loaders. All ranks must call this.
+std::int64_t training_ram(TrainConfig config, c10::Device device, Comm& comm, int ranks);
+
 /// Replaces `data.threads: auto` with a number of loader threads that fits this rank's CPUs and the
 /// RAM that training leaves free. All ranks must call this before `plan_training`.
 void plan_loader(TrainConfig& config, c10::Device device, Comm& comm);
@@ -105,5 +109,8 @@ void require_training_room(const TrainConfig& config, c10::Device device, int wo
 /// not fit on `device`. This overload is for models other than OASIS models, after they are loaded.
 void require_training_room(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, int world);
+
+/// Throws `oasis::Error` (out_of_memory), ending in `remedy`, unless `ram` bytes are available.
+void require_ram(const TrainConfig& config, std::int64_t ram, const char* remedy);
 
 }  // namespace oasis::train

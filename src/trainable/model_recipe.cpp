@@ -4,12 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "config/read_value.h"
 #include "core/files/home_path.h"
 #include "core/precision.h"
+#include "model/wan/dit_lora.h"
 #include "oasis/core/error.h"
-#include "trainable/trainable_compact.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
@@ -85,8 +86,8 @@ void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& 
   if (!recipe.adapter.empty()) about.adapter = recipe.adapter;
 }
 
-ModelRecipe read_saved_recipe(const ConfigNode& root) {
-  ModelRecipe recipe;
+SavedRecipe read_saved_recipe(const ConfigNode& root) {
+  SavedRecipe recipe;
   recipe.start = path_from(root.text("start", ""));
   recipe.stage = static_cast<int>(root.integer("stage", recipe.stage));
   if (root.has("network"))
@@ -100,6 +101,29 @@ ModelRecipe read_saved_recipe(const ConfigNode& root) {
   const std::string map = root.text("head_map", ""), word = config::small_letters(map);
   recipe.head_map = is_named_head_map(word) ? word : path_from(map).string();
   return recipe;
+}
+
+std::map<std::string, std::string> fixed_keys(const SavedRecipe& recipe) {
+  std::map<std::string, std::string> keys = {
+      {"stage", std::to_string(recipe.stage)},
+      {"pretrain", pretraining_names()[static_cast<std::size_t>(recipe.pretrain)].first},
+      {"train.parts", part_names()[static_cast<std::size_t>(recipe.parts)].first},
+      {"projector", recipe.projector_learns ? "learns" : "frozen"},
+      {"encodes_lq", recipe.encodes_lq ? "true" : "false"}};
+  if (recipe.replaces_encoder) keys["projector_init"] = "replace_encoder";
+  if (recipe.lora) {
+    const auto& targets =
+        recipe.lora->targets.empty() ? model::lora_targets() : recipe.lora->targets;
+    keys["lora.rank"] = fmt::to_string(recipe.lora->rank);
+    keys["lora.alpha"] = fmt::to_string(recipe.lora->alpha);
+    keys["lora.targets"] = fmt::format("{}", std::set(targets.begin(), targets.end()));
+  }
+  if (recipe.network && recipe.start.empty()) {
+    keys["network.channels"] = fmt::to_string(recipe.network->channels);
+    keys["network.layers"] = fmt::to_string(recipe.network->layers);
+    keys["network.scale"] = fmt::to_string(recipe.scale);
+  }
+  return keys;
 }
 
 bool is_named_head_map(const std::string& name) {
@@ -134,14 +158,6 @@ void set_head_map(model::ModelDescription& about, const std::string& name,
     about.head_map = nn::read_head_map(name, layers, heads);
     about.window = about.head_map->window;
   }
-}
-
-std::unique_ptr<TrainableModel> make_compact(const ModelRecipe& recipe,
-                                             const model::ModelFolder& start, c10::Device device) {
-  const auto precision = precision_from(recipe.precision, device);
-  if (!start.path.empty()) return std::make_unique<TrainableCompact>(start, device, precision);
-  return std::make_unique<TrainableCompact>("", *recipe.network, recipe.seed, device, precision,
-                                            recipe.scale);
 }
 
 std::unique_ptr<TrainableOasis> make_oasis(const ModelRecipe& recipe,

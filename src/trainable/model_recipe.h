@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -62,11 +63,10 @@ struct NetworkConfig {
 /// The settings of a training configuration that define the model, and so which tensors its
 /// checkpoints hold.
 struct ModelRecipe {
-  /// The model folder or weight file to start from; empty to train `network` from scratch.
+  /// The model folder or weight file to start from; empty to train a per-frame network from
+  /// scratch.
   std::filesystem::path start;
   std::int64_t scale = 4;  ///< the model's upscaling factor
-  /// The per-frame network to train. If it is not set, an OASIS model is trained.
-  std::optional<NetworkConfig> network;
   /// Selects the head map, which assigns an attention pattern to each head of the DiT. It is
   /// `start` (the start model's map), `all_global`, `all_intra`, `all_window`, or the path of a
   /// file.
@@ -80,7 +80,6 @@ struct ModelRecipe {
   /// "fp32" or "bf16". It may be "auto" until `training_precision` resolves it.
   std::string precision = "fp32";
 
-  Pretraining pretrain = Pretraining::off;
   TrainedParts parts = TrainedParts::dit;
   std::optional<LoraOptions> lora;  ///< if not set, every weight of the transformer is trained
   bool projector_learns = true;     ///< whether the projector is trained with the transformer
@@ -101,6 +100,12 @@ struct ModelRecipe {
   bool loads_ema = false;
 };
 
+/// The recipe in the saved configuration of any kind of run.
+struct SavedRecipe : ModelRecipe {
+  std::optional<NetworkConfig> network;  ///< set if the run trained a per-frame network
+  Pretraining pretrain = Pretraining::off;
+};
+
 /// Reads the configuration keys `encodes_lq`, `timestep`, `sigma` and `projector_init:
 /// replace_encoder` into `recipe`.
 void read_network_settings(const config::ConfigNode& root, ModelRecipe& recipe);
@@ -119,7 +124,10 @@ NetworkConfig read_network(const config::ConfigNode& node, bool has_start, std::
 
 /// Reads the model settings from a training run's saved configuration, without resolving paths or
 /// opening files.
-ModelRecipe read_saved_recipe(const config::ConfigNode& root);
+SavedRecipe read_saved_recipe(const config::ConfigNode& root);
+
+/// Returns the settings that must not change when a run is resumed, with their defaults filled in.
+std::map<std::string, std::string> fixed_keys(const SavedRecipe& recipe);
 
 /// Whether a value of the `head_map` setting is a keyword, such as `all_global`, rather than a
 /// file's path.
@@ -144,13 +152,9 @@ enum class LatentTarget { none, encoder, projector };
 
 class TrainableOasis;
 
-/// Build the trainable model of a recipe: `make_oasis` if `recipe.network` is not set, and
-/// `make_compact` (a per-frame network) if it is. `start` is the opened model at `recipe.start`.
-/// Its path is empty for a per-frame network that is trained from scratch.
+/// Builds the OASIS model of a recipe. `start` is the opened model at `recipe.start`.
 std::unique_ptr<TrainableOasis> make_oasis(const ModelRecipe& recipe,
                                            const model::ModelFolder& start, c10::Device device,
                                            LatentTarget target);
-std::unique_ptr<TrainableModel> make_compact(const ModelRecipe& recipe,
-                                             const model::ModelFolder& start, c10::Device device);
 
 }  // namespace oasis::train

@@ -137,21 +137,18 @@ TrainableModel::Output TrainableOasis::forward(const at::Tensor& lq, const at::T
   return predict_for_loss(lq, {}, condition, /*with_latent=*/false).output;
 }
 
-std::pair<TrainableModel::Prediction, at::Tensor> TrainableOasis::training_pass(
-    const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, PassResults with) {
-  const at::Tensor target = with.target_latent ? target_latent(hq) : at::Tensor();
-  const auto [z_l, z_h] = latents(lq);
-  return {{{z_h, with.video ? decode(z_h, lq, condition) : at::Tensor()}, target}, z_l};
+TrainableModel::Prediction TrainableOasis::predict_for_loss(const at::Tensor& lq,
+                                                            const at::Tensor& hq,
+                                                            const at::Tensor& condition,
+                                                            bool with_latent) {
+  const at::Tensor target = with_latent ? target_latent(hq) : at::Tensor();
+  const at::Tensor z_h = restore(lq);
+  return {{z_h, decode(z_h, lq, condition)}, target};
 }
 
 at::Tensor TrainableOasis::target_latent(const at::Tensor& hq) const {
   const torch::NoGradGuard no_grad;
   return projected_target_ ? network_.projector->project_full_size(hq) : encode(hq);
-}
-
-std::pair<at::Tensor, at::Tensor> TrainableOasis::latents(const at::Tensor& lq) {
-  const at::Tensor z_l = project(lq);
-  return {z_l, network_.restore(z_l)};
 }
 
 at::Tensor TrainableOasis::restore_with(const std::shared_ptr<model::Adapter>& other,

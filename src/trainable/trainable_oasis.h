@@ -31,24 +31,13 @@ class TrainableOasis final : public TrainableModel {
   /// Upscales the low-quality clip `lq`, `[B, 3, 4n+1, h, w]`.
   Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) override;
   Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
-                              const at::Tensor& condition, bool with_latent) override {
-    return training_pass(lq, hq, condition, {true, with_latent}).first;
-  }
-  /// Selects which optional outputs `training_pass` computes: the decoded video, and the target of
-  /// the latent loss. An output that is not selected is an undefined tensor.
-  struct PassResults {
-    bool video;
-    bool target_latent;
-  };
-  /// Runs the forward pass of a training step. Returns the prediction and the LQ clip's latent.
-  std::pair<Prediction, at::Tensor> training_pass(const at::Tensor& lq, const at::Tensor& hq,
-                                                  const at::Tensor& condition, PassResults with);
+                              const at::Tensor& condition, bool with_latent) override;
   /// Maps the LQ clip to the latent that is the DiT's input (the paper's eq. 3).
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }
+  /// Restores that latent in one diffusion step (the paper's eq. 4).
+  at::Tensor one_step(const at::Tensor& z_l) { return network_.restore(z_l); }
   /// Returns the restored latent that the DiT predicts for the LQ clip.
-  at::Tensor restore(const at::Tensor& lq) { return latents(lq).second; }
-  /// Returns the LQ clip's latent, and the restored latent that the DiT predicts from it.
-  std::pair<at::Tensor, at::Tensor> latents(const at::Tensor& lq);
+  at::Tensor restore(const at::Tensor& lq) { return one_step(project(lq)); }
   /// Returns the model's adapter (a user-defined module of the network). The model must have one.
   model::Adapter& adapter() const { return *network_.adapter; }
   /// Returns the restored latent for `lq`, computed with `other` in place of the model's adapter.

@@ -4,10 +4,12 @@
 #include <gmock/gmock.h>
 
 #include <map>
+#include <typeinfo>
 
 #include "released.h"
 #include "support/paths.h"
 #include "train/config/stated_settings.h"
+#include "train/kinds/oasis.h"
 #include "train/train_config.h"
 
 namespace oasis::compat {
@@ -24,12 +26,18 @@ Settings resolved_members(const train::TrainConfig& config) {
   const auto add = [&members](const char* name, const auto& value) {
     members[name] = testing::PrintToString(value);
   };
+  const train::RunKind& kind = *config.kind;
+  members["kind"] = typeid(kind).name();
+  if (const auto* oasis = dynamic_cast<const train::OasisRun*>(&kind)) {
+    add("fits_projector", oasis->settings.fits_projector);
+    add("projector_samples", oasis->settings.projector_samples);
+  }
 #define OASIS_ADD(member) add(#member, config.member)
   // clang-format off
   OASIS_ADD(output); OASIS_ADD(start); OASIS_ADD(head_map); OASIS_ADD(rho); OASIS_ADD(seed);
-  OASIS_ADD(stage); OASIS_ADD(precision); OASIS_ADD(pretrain); OASIS_ADD(parts);
-  OASIS_ADD(projector_learns); OASIS_ADD(encodes_lq); OASIS_ADD(projector_init.ridge);
-  OASIS_ADD(projector_init.samples); OASIS_ADD(degradation); OASIS_ADD(steps);
+  OASIS_ADD(stage); OASIS_ADD(precision); OASIS_ADD(parts);
+  OASIS_ADD(projector_learns); OASIS_ADD(encodes_lq);
+  OASIS_ADD(degradation); OASIS_ADD(steps);
   OASIS_ADD(save_every); OASIS_ADD(keep_last); OASIS_ADD(stop_after_skipped);
   OASIS_ADD(global_batch); OASIS_ADD(micro_batch); OASIS_ADD(rank_timeout_seconds);
   OASIS_ADD(recompute); OASIS_ADD(offload); OASIS_ADD(clean_fraction); OASIS_ADD(validate_every);

@@ -31,12 +31,12 @@ def keys_read_by(source: Path, sections: set[str]) -> set[str]:
     keys = set()
     # These files read nothing but their own section, also in helper functions.
     of_file = {"loss_section": "loss.", "optimizer_section": "optimizer."}.get(source.stem, "")
-    prefix = of_file
+    prefix, end = of_file, "}"
     for line in source.read_text(encoding="utf-8").splitlines():
-        section = re.search(r'^\S.*\bread_(\w+)\(| node = root\.child\("(\w+)"\)', line)
+        section = re.search(r'^(?:\S.*|  void )\bread_(\w+)\(| node = root\.child\("(\w+)"\)', line)
         if section and (name := section[1] or section[2]) in sections:
-            prefix = f"{name}."
-        elif line == "}":
+            prefix, end = f"{name}.", "  }" if line.startswith("  void ") else "}"
+        elif line == end:
             prefix = of_file
         else:
             keys |= {prefix + (match[1] or match[2]) for match in KEY_READ.finditer(line)}
@@ -102,7 +102,8 @@ class References(unittest.TestCase):
         documented = Page(ROOT / "docs/configuration.md").table_names(1)
         sections = {key.partition(".")[0] for key in documented if "." in key}
         sources = [ROOT / "src/train/train_config.cpp", ROOT / "src/trainable/model_recipe.cpp",
-                   *ROOT.glob("src/train/config/*_section.cpp")]
+                   *ROOT.glob("src/train/config/*_section.cpp"),
+                   *ROOT.glob("src/train/kinds/*.cpp")]
         read = {key for source in sources for key in keys_read_by(source, sections)}
         # The first is the section itself, and the second is explained with the groups.
         self.assertEqual(read - {"evaluation.evaluation", "optimizer.match"}, documented)

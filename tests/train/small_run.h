@@ -1,8 +1,11 @@
 #pragma once
 
+#include <fstream>
+
 #include "losses/lpips.h"
 #include "model/parameters.h"
 #include "tiny_training.h"
+#include "train/kinds/oasis.h"
 #include "train/loop/training_loop.h"
 
 namespace oasis::train::testing {
@@ -18,6 +21,18 @@ inline TrainConfig small_run(const std::filesystem::path& folder, const std::str
   config.global_batch = config.data.threads = 1;
   config.loss.latent = config.loss.warp = 0;
   return config;
+}
+
+/// Returns the kind of run that these `--set` arguments select. Writes `folder`/kind.yaml.
+inline std::shared_ptr<RunKind> kind_with(const std::filesystem::path& folder,
+                                          const std::vector<std::string>& settings) {
+  std::ofstream(folder / "kind.yaml") << "output: run\nloss: {lpips: off, warp: off}\n";
+  return read_train_keys(folder / "kind.yaml", settings, {.samples = true}).kind;
+}
+
+/// The settings of a run of OASIS. Copies of `config` share them.
+inline OasisSettings& oasis_settings(const TrainConfig& config) {
+  return dynamic_cast<OasisRun&>(*config.kind).settings;
 }
 
 /// A trainer of one process on the CPU.

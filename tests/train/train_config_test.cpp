@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "oasis/core/error.h"
+#include "small_run.h"
 #include "support/error_of.h"
 #include "support/folder_test.h"
 #include "support/paths.h"
@@ -64,7 +65,7 @@ TEST_F(ConfigFile, ReadsWhatIsWrittenAndKeepsDefaults) {
   EXPECT_EQ(config.loss.psnr_luma, 0);
   EXPECT_EQ(config.loss.adversarial, 0);
   EXPECT_EQ(config.loss.shift, 0);
-  EXPECT_EQ(config.condition_dropout, 0);
+  EXPECT_EQ(testing::oasis_settings(config).condition_dropout, 0);
 }
 
 TEST_F(ConfigFile, WarpAloneAsksForAReconstructionLoss) {
@@ -133,7 +134,7 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
 TEST_F(ConfigFile, AStudentNeedsVideosAndNoStart) {
   const TrainConfig student = load_train_config("student", {"data.train=" + folder_.string()});
   EXPECT_TRUE(student.start.empty());
-  EXPECT_EQ(student.network.value().channels, 48);
+  EXPECT_EQ(student.kind->make_model(student, at::kCPU, {}).model->trained()[0].second.size(0), 48);
   EXPECT_EQ(student.loss.latent, 0);
   for (const char* key :
        {"head_map=all_global", "train.parts=all", "loss.latent=1", "lora.rank=8"}) {

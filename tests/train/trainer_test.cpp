@@ -164,7 +164,7 @@ TEST_F(TrainerTest, WarnsOfAMovingAverageThatRemembersTheStart) {
 TEST_F(TrainerTest, ResumingGivesTheSameBits) {
   const auto with_all_that_is_drawn = [this](const std::string& output, std::int64_t steps) {
     TrainConfig run = config(output, steps);
-    run.condition_dropout = 0.5;
+    testing::oasis_settings(run).condition_dropout = 0.5;
     run.loss.adversarial = 0.1;
     run.loss.discriminator = 4;
     run.loss.shift = 3;
@@ -208,7 +208,7 @@ TEST_F(TrainerTest, ValidatesTheMovingAverageAndLearnsAsWithout) {
 TEST_F(TrainerTest, RanksGiveTheNumbersOfOneProcess) {
   const auto of = [this](const std::string& name) {
     TrainConfig run = config(name, 5);
-    run.condition_dropout = 0.5;
+    testing::oasis_settings(run).condition_dropout = 0.5;
     run.loss.gradient = 0;  // absolute values: a rounding turns the gradient of a difference of 0
     run.optimizer.eps = 1e-5;  // else Adam enlarges how the sums of tiny gradients are rounded
     return run;
@@ -248,7 +248,7 @@ TEST_F(TrainerTest, ConditionDropoutNeedsAConditionalDecoder) {
   model::initialise_model_folder(folder_ / "start", plain, 3);
   TrainConfig run = config("run", 1);
   run.parts = TrainedParts::decoder;
-  run.condition_dropout = 0.5;
+  testing::oasis_settings(run).condition_dropout = 0.5;
   EXPECT_THROW(train(run, false), Error);
 }
 

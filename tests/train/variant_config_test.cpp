@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "oasis/core/error.h"
+#include "small_run.h"
 #include "support/paths.h"
 #include "tiny_training.h"
 
@@ -60,8 +61,8 @@ class VariantConfig : public ::testing::Test {
 TEST_F(VariantConfig, WithoutThemEverythingLearnsAndNothingIsFitted) {
   const TrainConfig config = load("dit", "");
   EXPECT_FALSE(config.lora.has_value());
-  EXPECT_FALSE(config.distil.has_value());
-  EXPECT_FALSE(config.projector_init.ridge);
+  EXPECT_TRUE(typeid(*config.kind) == typeid(OasisRun));
+  EXPECT_FALSE(testing::oasis_settings(config).fits_projector);
 }
 
 TEST_F(VariantConfig, ReadsWhatIsWritten) {
@@ -71,11 +72,9 @@ TEST_F(VariantConfig, ReadsWhatIsWritten) {
   EXPECT_EQ(adapted.lora->rank, 16);
   EXPECT_EQ(adapted.lora->alpha, 8);
   EXPECT_EQ(adapted.lora->targets, (std::vector<std::string>{"self_attn.q", "ffn.2"}));
-  EXPECT_TRUE(adapted.projector_init.ridge);
-  EXPECT_EQ(adapted.projector_init.samples, 7);
+  EXPECT_TRUE(testing::oasis_settings(adapted).fits_projector);
+  EXPECT_EQ(testing::oasis_settings(adapted).projector_samples, 7);
   EXPECT_EQ(load("all", "lora: {rank: 8}").lora->alpha, 8);
-  const TrainConfig taught = load("decoder", "distil: {teacher: START, share: 0.25}");
-  EXPECT_EQ(taught.distil->share, 0.25);
 }
 
 TEST_F(VariantConfig, MistakesGiveOneLineWithFileAndKey) {

@@ -4,10 +4,8 @@
 
 #include "core/files/home_path.h"
 #include "model/family.h"
-#include "model/oasis/model_description.h"
-#include "nn/attention/builtin_patterns.h"
-#include "nn/attention/mask/expression_pattern.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/finished_run.h"
 #include "train/run/own_start.h"
 #include "train/run/run_results.h"
@@ -15,20 +13,6 @@
 
 namespace oasis::cli {
 namespace {
-
-/// Returns an attention pattern of the trained model that only this program has registered, or an
-/// empty string.
-std::string registered_pattern(const train::TrainConfig& config) {
-  if (!config.trains_oasis()) return "";
-  const auto map = model::read_model_description(config.output / "model").head_map;
-  if (!map) return "";
-  for (const auto& row : map->layers) {
-    for (const std::string& entry : row) {
-      if (!nn::is_builtin_pattern(entry) && !nn::is_definition(entry)) return entry;
-    }
-  }
-  return "";
-}
 
 void explain_verdict(const train::TrainConfig& config, const train::StartComparison& comparison,
                      const train::RunScores& scores) {
@@ -66,21 +50,7 @@ void suggest_inference(const train::TrainConfig& config, const train::Advice& ad
     log::warn("{} is over 2 dB below bicubic on the validation clips: look at {} before using it",
               model, as_typed(config.output / "pictures"));
   }
-  if (!advice.as_default) return;
-  if (config.supplied.model || !config.adapter.empty()) {
-    return log::info(
-        "to run this model, pass --model {} to this program's cli::infer_main or cli::eval_main",
-        model);
-  }
-  if (const std::string pattern = registered_pattern(config); !pattern.empty()) {
-    return log::info(
-        "only a program that registers the pattern '{}' can load this model: call cli::infer_main "
-        "or cli::eval_main with --model {}",
-        pattern, model);
-  }
-  log::info("to make this model the default of oasis-infer and try it:");
-  log::info("  oasis-models default {}", model);
-  log::info("  oasis-infer in.mp4 out.mp4");
+  if (advice.as_default) config.kind->explain_use(config, model);
 }
 
 std::string how_to_extend(const train::TrainConfig& config) {
@@ -93,8 +63,8 @@ train::Advice advice_for(const train::TrainConfig& config, const train::RunScore
   const bool has_lpips_loss =
       (config.loss.lpips && config.loss.lpips_weight > 0) || config.loss.dists > 0;
   train::Advice advice = advise(scores, has_lpips_loss);
-  if (!config.supplied.model || !advice.folder.empty()) return advice;
-  // The start of a custom model is not stored, so only a trained folder can be named.
+  if (!config.start.empty() || !advice.folder.empty()) return advice;
+  // The run keeps no start model, so only a trained folder can be named.
   const auto trained = train::advise({std::nullopt, scores.best, scores.last}, has_lpips_loss);
   advice.folder = trained.folder;
   advice.below_bicubic = trained.below_bicubic;
@@ -117,8 +87,7 @@ train::RunResult summarise_result(const train::TrainConfig& config, const train:
     const auto start = train::own_start_path(config.output);
     const bool is_configured = metric == train::selection_metric(config.best.name(), config.text);
     const std::string name = is_configured ? config.best.name() : metric;
-    const bool has_no_folder =
-        config.supplied.model && advice.verdict == train::Verdict::not_better;
+    const bool has_no_folder = config.start.empty() && advice.verdict == train::Verdict::not_better;
     comparison = {.verdict = *advice.verdict,
                   .metric = is_of_test_set ? "evaluation/" + name
                                            : "validation/" + name + (is_distance ? "" : "_y"),
@@ -136,7 +105,6 @@ void give_advice(const train::TrainConfig& config, const train::RunScores& score
   if (!advice.obstacle.empty()) {
     log::warn("the result is not compared with its start model: {}", advice.obstacle);
   }
-  if (config.pretrain != train::Pretraining::off) return;
   const std::string recommended =
       as_typed(advice.folder.empty() ? train::stated_start(config) : config.output / advice.folder);
   if (result.comparison) {

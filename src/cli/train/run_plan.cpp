@@ -1,23 +1,15 @@
 #include "cli/train/run_plan.h"
 
-#include <fmt/format.h>
-
 #include "cli/train/closing_advice.h"
-#include "core/format_size.h"
 #include "core/memory.h"
-#include "core/terminal.h"
 #include "core/threads.h"
 #include "data/packed_samples.h"
-#include "oasis/core/error.h"
-#include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
-#include "train/loop/objective.h"
 #include "train/media/held_out_clips.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
-#include "train/models/trainable_start.h"
-#include "train/parameter_groups.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/disk_space.h"
@@ -26,8 +18,6 @@
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
-#include "train/start_model.h"
-#include "train/training_plan.h"
 
 namespace oasis::cli {
 namespace {
@@ -78,67 +68,21 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
           {"result", finished ? train::result_json(record.result) : nlohmann::json()}};
 }
 
-void require_ram(const train::TrainConfig& config, std::int64_t ram, const char* remedy) {
-  if (ram <= available_memory()) return;
-  throw Error(ExitCode::out_of_memory,
-              fmt::format("{} needs about {} of RAM, more than is available: {}",
-                          config.output.string(), format_size(ram), remedy));
-}
-
-/// Checks the memory of a run of OASIS, and returns its number of trained parameters.
-std::int64_t plan_oasis(train::TrainConfig config, c10::Device device, int processes) {
-  require_trainable_start(config, processes);
-  const model::ModelDescription start = describe_start(config);
-  log::info("estimated VRAM per GPU:\n{}",
-            describe_cards(start, config, processes, terminal::width(terminal::Stream::err)));
-  require_training_room(config, device, processes);
-  if (device.is_cpu() && config.recompute == train::Recompute::automatic) {
-    config.recompute = train::Recompute::off;
-    require_ram(config, processes * plan_memory(start, config, processes).peak(),
-                "use smaller crops, or set train.recompute=all");
-  }
-  return count_parameters(start, config.parts, config.lora).trained + config.added_parameters();
-}
-
-/// The same for a custom model, which is built with its losses in order to count the parameters.
-std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device device, int processes,
-                               const train::Extensions& extensions, train::TestSets* test_sets) {
-  const train::Objective objective(config, device, extensions, std::nullopt);
-  const nn::NamedTensors trained = objective.parameters();
-  const std::size_t of_critic = trained.size() - objective.model().trained().size();
-  require_shardable(assign_update_rules(trained, config.optimizer, of_critic), processes);
-  const std::int64_t count = train::element_count(trained);
-  const std::int64_t bytes =
-      4 * count + optimizer_bytes(count, config, processes) + config.needs.activation_bytes;
-  log::info(
-      "{} trained parameters need {} per process beyond the weights. That leaves out the "
-      "activations of a custom model, which --dry-run measures",
-      count, format_size(bytes));
-  require_training_room(trained, config, device, processes);
-  if (device.is_cpu()) require_ram(config, processes * bytes, "train fewer parameters");
-  if (test_sets != nullptr) test_sets->plan(objective.make_upscaler());
-  return count;
-}
-
 }  // namespace
 
 nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes,
                         const train::Extensions& extensions) {
   const auto evaluation =
       config.evaluation ? std::make_unique<train::RunEvaluation>(config) : nullptr;
-  if (!config.trains_oasis() && !config.supplied.model) {
-    throw Error(ExitCode::usage, "--plan is for OASIS and custom models; use --dry-run");
-  }
   require_divisible_batch(config, processes);
   refuse_output_among_data(config);
   if (!extensions.samples && data::packed_shards(config.data.train).empty()) make_pipeline(config);
   config.precision = training_precision(config, device);
   size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
-  std::int64_t trained = config.trains_oasis() ? plan_oasis(config, device, processes) : 0;
+  const auto [trained, make_upscaler] =
+      config.kind->report_plan(config, device, processes, extensions);
   if (evaluation) evaluation->prepare(config, device, processes);
-  if (config.supplied.model) {
-    trained = plan_custom_model(config, device, processes, extensions, evaluation.get());
-  }
+  if (evaluation && make_upscaler) evaluation->plan(make_upscaler);
   nlohmann::json plan = describe_output(config);
   plan["steps"] = config.steps;
   plan["untimed_steps"] = untimed_steps(config, processes);

@@ -27,7 +27,6 @@
 #include "core/terminal.h"
 #include "core/threads.h"
 #include "eval/iqa/iqa_metrics.h"
-#include "model/oasis/model_description.h"
 #include "oasis/cli/train.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -36,12 +35,12 @@
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
+#include "train/kinds/run_kind.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/start_check.h"
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/media/used_data.h"
-#include "train/memory_plan.h"
 #include "train/run/failure_of.h"
 #include "train/run/finished_run.h"
 #include "train/run/missing_files.h"
@@ -254,10 +253,10 @@ void print_fit(const train::TrainConfig& config, int samples, const train::Ridge
   row("all", fit.all);
 }
 
-/// Throws if there is no GPU and training OASIS on the CPU would take a day or more.
+/// Throws if there is no GPU and training on the CPU would take a day or more.
 void refuse_endless_run(const train::TrainConfig& config) {
-  if (!config.trains_oasis() || !parse_device("").is_cpu()) return;
-  const double days = train::least_cpu_days(config);
+  if (!parse_device("").is_cpu()) return;
+  const double days = config.kind->cpu_days(config);
   if (days < 1) return;
   const std::string time = days < 2 ? "more than a day" : fmt::format("over {:.0f} days", days);
   throw Error(ExitCode::usage, fmt::format("there is no GPU, and on a CPU this run would take {}; "
@@ -289,12 +288,12 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
     train::refuse_to_overwrite(config.output, how_to_continue(config));
   }
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
-  if (options.dry_run && leads && options.json.prints_text() && config.trains_oasis()) {
-    fmt::print("estimated VRAM per GPU:\n{}\n",
-               train::describe_cards(train::describe_start(config), config, placement.world,
-                                     terminal::width(terminal::Stream::out)));
+  if (options.dry_run && leads && options.json.prints_text()) {
+    const std::string table =
+        config.kind->describe_vram(config, placement.world, terminal::width(terminal::Stream::out));
+    if (!table.empty()) fmt::print("{}\n", table);
   }
-  const std::string start = config.supplied.model ? stated_start(config) : config.start;
+  const std::string start = config.start.empty() ? stated_start(config) : config.start;
   log::info("start: {}; output: {}", start.empty() ? "a new model" : start, config.output.string());
   if (leads) warn_of_unchanged_muon(options, config);
   train::Trainer trainer =
@@ -460,7 +459,9 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   if (options->preview > 0) return preview_data(config, options->preview);
   if (!options->packing.folder.empty()) return pack_data(config, options->packing);
   if (options->ridge > 0) {
-    if (!config.trains_oasis()) throw Error(ExitCode::usage, "--ridge: the model has no projector");
+    if (!config.kind->has_projector()) {
+      throw Error(ExitCode::usage, "--ridge: the model has no projector");
+    }
     set_tf32_for(config.precision);
     train::TrainConfig original = config;
     original.start = train::original_start(config);

@@ -58,14 +58,13 @@ std::string adapter_changes_since_start(const TrainConfig& config) {
   return fmt::format("{}", fmt::join(changes, "; "));
 }
 
+bool start_has_adapter(const TrainConfig& config) {
+  return model_has(config.start, "adapter.safetensors") && !describe_start(config).adapter.empty();
+}
+
 void configure_adapter(const config::ConfigNode& root, TrainConfig& config) {
-  const bool is_stored = !config.start.empty() && model_has(config.start, "adapter.safetensors") &&
-                         !describe_start(config).adapter.empty();
-  if (is_stored && config.pretrain != Pretraining::off) {
-    model::refuse_adapter(catalogue::folder_at(config.start), "pretraining");
-  }
   AdapterNeeds& needs = config.adapter_needs;
-  if (config.trains_oasis() && (is_stored || root.has("adapter"))) {
+  if (start_has_adapter(config) || root.has("adapter")) {
     model::ModelDescription about = describe_start(config);
     needs.instance = make_adapter(root, about, at::kCPU);
     config.adapter = about.adapter;
@@ -76,10 +75,6 @@ void configure_adapter(const config::ConfigNode& root, TrainConfig& config) {
     root.child("train").fail("parts",
                              "train.parts: adapter needs an adapter with parameters: set "
                              "adapter.name, and pass its layers to register_module");
-  }
-  if (config.optimizer.adapter_rate && !needs.instance) {
-    root.child("optimizer")
-        .fail("adapter_lr", "optimizer.adapter_lr needs an adapter: set adapter.name");
   }
 }
 

@@ -4,6 +4,7 @@
 #include "config/read_value.h"
 #include "core/files/home_path.h"
 #include "train/config/sections.h"
+#include "train/kinds/run_kind.h"
 
 namespace oasis::train {
 namespace {
@@ -51,17 +52,16 @@ void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missi
 
 }  // namespace
 
-LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& supplied,
+void read_latent_losses(const ConfigNode& node, LossConfig& loss) {
+  read_or_off(node, "latent", loss.latent);
+  read_or_off(node, "equivariance", loss.equivariance);
+  read(node, "latent_target", loss.projected_target, {{"encoder", false}, {"projector", true}});
+}
+
+LossConfig read_loss(const ConfigNode& node, RunKind& kind, const Supplied& supplied,
                      Missing& missing) {
   LossConfig loss;
-  if (has_latent) {
-    read_or_off(node, "latent", loss.latent);
-    read_or_off(node, "equivariance", loss.equivariance);
-    read(node, "latent_target", loss.projected_target, {{"encoder", false}, {"projector", true}});
-  } else {
-    loss.latent = 0;
-    if (supplied.model) read_or_off(node, "latent", loss.latent);
-  }
+  kind.read_loss(node, loss);
   read(node, "reduction", loss.sums, {{"mean", false}, {"sum", true}});
   read(node, "pixel", loss.pixel,
        {{"off", PixelLoss::off},
@@ -125,7 +125,7 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& su
     node.fail("", fmt::format("{}; enable {}pixel, gradient or lpips",
                               auxiliary ? "warp and adversarial need a reconstruction loss as well"
                                         : "every term of the loss is off",
-                              has_latent ? "latent, " : ""));
+                              node.has("latent") ? "latent, " : ""));
   }
   return loss;
 }

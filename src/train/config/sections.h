@@ -29,10 +29,20 @@ DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& 
 
 std::string read_degradation(const config::ConfigNode& node, const std::filesystem::path& file);
 
-/// Reads the `loss:` section. `has_latent` is true if the trained model is an OASIS model or a part
-/// of one, so that the losses on latents are available.
-LossConfig read_loss(const config::ConfigNode& node, bool has_latent, const Supplied& supplied,
+/// Reads the `loss:` section, including the keys of `kind`.
+LossConfig read_loss(const config::ConfigNode& node, RunKind& kind, const Supplied& supplied,
                      Missing& missing);
+/// Reads the keys of `loss:` that only an OASIS model, or a part of one, has.
+void read_latent_losses(const config::ConfigNode& node, LossConfig& loss);
+
+/// Reads the `sharpen:` section.
+void read_target_sharpening(const config::ConfigNode& root, TrainConfig& config);
+/// Reads the keys that replace HQ as the target, unless the user's program supplies the samples.
+void read_teacher_or_sharpening(const config::ConfigNode& root, TrainConfig& config);
+/// Throws unless `data.frames` has the form 4n+1, which a latent needs.
+void require_latent_frames(const config::ConfigNode& root, TrainConfig& config);
+/// Throws if `optimizer.muon` is set.
+void refuse_muon(const config::ConfigNode& root, const TrainConfig& config);
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
@@ -49,6 +59,7 @@ ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Suppli
 void configure_inference(const config::ConfigNode& root,
                          const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
 
+bool start_has_adapter(const TrainConfig& config);
 /// Builds the run's adapter (a user's layers added to an OASIS model) from the `adapter:` section
 /// or from the start model's stored adapter, and records it in `config`. The start model must
 /// exist.
@@ -56,13 +67,6 @@ void configure_adapter(const config::ConfigNode& root, TrainConfig& config);
 /// Lists the adapter settings that differ between the start model and this run, as "KEY: BEFORE ->
 /// NOW; ...". Returns an empty string if none differs.
 std::string adapter_changes_since_start(const TrainConfig& config);
-
-inline constexpr const char* kAdapterAdvice =
-    "To add layers to OASIS and keep its keys, use an adapter (docs/library.md)";
-
-/// For a run with a custom model: throws an error that lists the keys in `root` that only built-in
-/// models support. Keys set to `off` are removed from `root`, not refused.
-void refuse_keys_of_oasis(const config::ConfigNode& root);
 
 /// The names under which oasis-models installs the weights of LPIPS.
 struct LpipsFiles {

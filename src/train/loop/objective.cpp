@@ -10,6 +10,7 @@
 #include "model/bicubic_x4.h"
 #include "oasis/core/error.h"
 #include "train/extensions.h"
+#include "train/kinds/run_kind.h"
 #include "train/loop/unregistered_tensors.h"
 #include "train/sample_draws.h"
 
@@ -37,7 +38,6 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
   const auto positions = static_cast<std::uint32_t>(config.loss.shift + 1);
   MicroBatch batch;
   std::vector<at::Tensor> lq, hq;
-  std::vector<float> condition;
   for (const data::TrainingSample& sample : samples) {
     lq.push_back(upload(is_drawn_clean(config, sample.uid) ? clean_lq(sample) : sample.lq));
     hq.push_back(upload(sample.hq));
@@ -45,12 +45,12 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
     batch.model_draws.push_back(draw(config, sample.uid, kModelDraws));
     const PhiloxCounter shift = draw(config, sample.uid, kShiftDraws);
     if (positions > 1) batch.shifts.push_back({shift[0] % positions, shift[1] % positions});
-    const double uniform = draw(config, sample.uid, kConditionDraws)[0] / 4294967296.0;
-    condition.push_back(uniform < config.condition_dropout ? 0 : 1);
+    batch.condition_draws.push_back(draw(config, sample.uid, kConditionDraws)[0] / 4294967296.0);
   }
   batch.lq = at::stack(lq);
   batch.hq = at::stack(hq);
-  if (config.condition_dropout > 0) batch.condition = upload(at::tensor(condition));
+  const PhiloxCounter seed = draw(config, samples.front().uid, kSeedDraws);
+  batch.seed = std::uint64_t{seed[1]} << 32 | seed[0];
   return batch;
 }
 
@@ -74,7 +74,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
       loss_(config.loss, device, precision_from(config.precision, device),
             make_custom_losses(extensions, config, device)),
       result_check_(config, device, extensions, /*is_active=*/warns),
-      trained_(make_trainable_model(config, device, result_check_.observed_extensions())) {
+      trained_(config.kind->make_model(config, device, result_check_.observed_extensions())) {
   loss_.set_velocity(trained_.velocity);
   loss_.set_recompute((plan ? plan->recompute : config.recompute) == Recompute::all);
 }
@@ -98,13 +98,8 @@ MicroBatch Objective::make_batch(const std::vector<data::TrainingSample>& sample
   batch.step = step;
   batch.updates_model = config_.optimizer.updates_model(step);
   batch.critic_only = !batch.updates_model && !has_callback_;
-  // Pretraining and a user's own code draw noise and dropout from the default generator. Seed it
-  // from the sample's number, so that a resumed run draws the same values.
-  if (config_.supplied.model || config_.supplied.losses || !config_.adapter.empty() ||
-      config_.pretrain != Pretraining::off) {
-    const PhiloxCounter seed = draw(config_, samples.front().uid, kSeedDraws);
-    at::manual_seed(std::uint64_t{seed[1]} << 32 | seed[0]);
-  }
+  // A user's losses and adapter may draw noise and dropout from the default generator.
+  if (config_.supplied.losses || !config_.adapter.empty()) at::manual_seed(batch.seed);
   return batch;
 }
 

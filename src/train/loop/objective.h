@@ -18,8 +18,8 @@ namespace oasis::train {
 /// Holds the model and its losses, and computes the gradients for a batch of samples.
 class Objective {
  public:
-  /// Builds the model and its losses. `plan` is the memory plan of an OASIS model, and empty for
-  /// other models. Set `warns` on one rank only, which then checks the user's code for mistakes.
+  /// Builds the model and its losses. `plan` is the result of `RunKind::plan_step`.
+  /// Set `warns` on one rank only, which then checks the user's code for mistakes.
   Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
             const std::optional<TrainingPlan>& plan, bool warns = false);
 
@@ -27,6 +27,7 @@ class Objective {
   const std::string& bases() const { return trained_.bases; }
   ResultCheck& result_check() { return result_check_; }
   const MakeUpscaler& make_upscaler() const { return trained_.make_upscaler; }
+  const UpscalerFrom& upscaler_from() const { return trained_.upscaler_from; }
   /// If `on`, rounds the model's weights to the dtype in which they are saved. Otherwise restores
   /// the frozen weights, and leaves the trained ones for the optimizer to restore.
   void round_as_stored(bool on) const { trained_.round_as_stored(on); }
@@ -50,7 +51,7 @@ class Objective {
   void end_model_step();
 
  private:
-  /// Stacks `samples` into a micro-batch on the device. If pretraining or a user's code may draw
+  /// Stacks `samples` into a micro-batch on the device. If a user's losses or adapter may draw
   /// from the default random generator, also seeds that generator from the first sample.
   MicroBatch make_batch(const std::vector<data::TrainingSample>& samples, std::int64_t step) const;
   StepPrediction predict(const MicroBatch& batch);

@@ -10,14 +10,13 @@
 #include "core/clock.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
-#include "core/precision.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
+#include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
 #include "train/parameter_groups.h"
 #include "train/sharpness.h"
-#include "trainable/trainable_compact.h"
 
 namespace oasis::train {
 
@@ -27,9 +26,8 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       source_(std::move(source)),
       device_(device),
       comm_(std::move(comm)),
-      oasis_plan_(config.trains_oasis() ? std::optional(plan_training(config, device, *comm_))
-                                        : std::nullopt),
-      objective_(config, device, extensions, oasis_plan_, /*warns=*/comm_->rank() == 0),
+      early_plan_(config.kind->plan_step(config, device, *comm_)),
+      objective_(config, device, extensions, early_plan_, /*warns=*/comm_->rank() == 0),
       composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0, objective_.bases()) {
   require_divisible_batch(config, comm_->world());
   if (const auto changes = adapter_changes_since_start(config);
@@ -38,7 +36,7 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
   }
   const Recompute stated =
       config.recompute == Recompute::automatic ? Recompute::off : config.recompute;
-  const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{stated, optimizer_.offloads()});
+  const TrainingPlan plan = early_plan_.value_or(TrainingPlan{stated, optimizer_.offloads()});
   model().apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
                                 .checkpoint_decoder = plan.recompute == Recompute::all,
                                 .offload = plan.offload});
@@ -51,7 +49,7 @@ AdamW TrainStep::make_optimizer() {
   if (comm_->rank() == 0) report_groups(parameters_, options.groups, config_.steps);
   StatePlacement placement;
   placement.offload =
-      (oasis_plan_ ? *oasis_plan_ : plan_training(parameters_, config_, device_, *comm_)).offload;
+      (early_plan_ ? *early_plan_ : plan_training(parameters_, config_, device_, *comm_)).offload;
   return {parameters_, std::move(rules), options, comm_, placement, objective_.take_unrounded()};
 }
 
@@ -110,14 +108,9 @@ void TrainStep::use_training_weights() {
 }
 
 MakeUpscaler TrainStep::result_upscaler() {
-  const auto* network = dynamic_cast<const TrainableCompact*>(&model());
-  if (network == nullptr) return make_upscaler();
-  // The model is a Compact (per-frame) network. Rebuild it from the optimizer's fp32 weights,
-  // because inference needs its biases in fp32, and training may hold them in bf16.
-  return [this, network,
-          weights = optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master")] {
-    return network->for_inference(weights, {device_, precision_from(config_.precision, device_)});
-  };
+  const UpscalerFrom& build = objective_.upscaler_from();
+  if (!build) return make_upscaler();
+  return std::bind_front(build, optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master"));
 }
 
 TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t decoded,

@@ -88,8 +88,8 @@ class TrainStep {
   std::shared_ptr<const data::SampleSource> source_;
   c10::Device device_;
   std::shared_ptr<Comm> comm_;
-  /// The memory plan of an OASIS model. Empty for other models, which are planned after loading.
-  std::optional<TrainingPlan> oasis_plan_;
+  /// The memory plan, if the kind of run chooses it before the model is loaded.
+  std::optional<TrainingPlan> early_plan_;
   Objective objective_;
   AdamW::Parameters parameters_ = objective_.parameters();
   nn::NamedTensors changing_buffers_ = find_changing_buffers();

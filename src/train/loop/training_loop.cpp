@@ -80,8 +80,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       validator_(config_, *comm_, std::move(validation), std::move(test_sets)) {
   // Record which model the run starts from. `start` can be a checkpoint here only in a dry run,
   // which saves nothing and so needs no record.
-  if (!extensions.model && !config_.start.empty() &&
-      !catalogue::model_at(config_.start).checkpoint) {
+  if (!config_.start.empty() && !catalogue::model_at(config_.start).checkpoint) {
     state_.origin = run_origin(config_, config_.output);
   }
   state_.config = config_.text;

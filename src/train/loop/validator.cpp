@@ -10,6 +10,7 @@
 #include "core/uncounted_work.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/loop/isolated_pass.h"
 #include "train/loop/write_model.h"
 #include "train/run/failure_of.h"
@@ -86,13 +87,12 @@ void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t st
 
 void Validator::validate_start(TrainStep& training, Reporter& reporter) {
   if (!validation_ && !config_.evaluation) return;
-  if (config_.start.empty() && !config_.supplied.model) return;
+  if (!config_.kind->scores_start(config_)) return;
   if (validation_ && comm_.rank() == 0) score(training.model(), reporter, 0);
   if (test_sets_) {
-    // Record the test set scores for step 0. A built-in start model has been scored already; a
-    // custom model is scored now.
-    record_test_sets(config_.supplied.model ? score_test_sets(training, training.make_upscaler(), 0)
-                                            : test_sets_->of_start,
+    // Record the test set scores for step 0. A stored start model has been scored already.
+    record_test_sets(config_.start.empty() ? score_test_sets(training, training.make_upscaler(), 0)
+                                           : test_sets_->of_start,
                      reporter);
   }
   comm_.barrier();

@@ -8,6 +8,7 @@
 #include "model/custom/custom_folder.h"
 #include "oasis/checkpoint/safetensors.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
 #include "train/run/make_room.h"
@@ -59,20 +60,11 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     const std::string provenance =
         run_provenance(step, config.stage, trained.origin(), config.teacher);
     trained.save(claim.part(), master, ema, provenance);
-    // Add model.yaml and the buffers for a custom model, unless its own `save` has already written
-    // a standard model folder.
-    if (config.supplied.model && !exists(claim.part() / "model.yaml")) {
-      if (const nn::NamedTensors& buffers = trained.stored_buffers(); !buffers.empty()) {
-        checkpoint::write_safetensors(claim.part() / model::kCustomBuffers,
-                                      {buffers.begin(), buffers.end()});
-      }
-      model::write_model_card(
-          claim.part(), model::custom_card(provenance),
-          model::custom_settings(config.text) + training.composition().current().bases);
-    }
+    config.kind->complete_folder(claim.part(), trained, config, provenance,
+                                 training.composition().current().bases);
     model::record_training_step(claim.part(), step);
     if (score) write_score(claim.part(), *score);
-    if (!is_symlink(target)) keep_user_files(target, claim.part(), config.supplied.model);
+    if (!is_symlink(target)) keep_user_files(target, claim.part(), config.kind->own_files(target));
     if (!critic_file.empty() && !of_losses.empty()) {
       try {
         checkpoint::write_safetensors(critic_file, of_losses, {{"format", "pt"}});

@@ -16,11 +16,9 @@
 #include "core/terminal.h"
 #include "core/uncounted_work.h"
 #include "model/family.h"
-#include "model/oasis/oasis_model.h"
 #include "oasis/core/log.h"
-#include "train/memory_plan.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/failure_of.h"
-#include "train/start_model.h"
 #include "train/training_plan.h"
 #include "trainable/run_record.h"
 
@@ -119,18 +117,8 @@ RunEvaluation::RunEvaluation(const TrainConfig& config)
 
 void RunEvaluation::prepare(const TrainConfig& config, c10::Device device, int world) {
   loading_ = {device, precision_from(config.precision, device)};
-  if (!config.trains_oasis()) return;
-  const model::ModelDescription about = describe_start(config, config);
-  std::tie(held_on_device_, held_on_host_) = held_between_steps(config, device, world);
-  const ParameterCounts counts = count_parameters(about, config.parts);
-  weight_copy_bytes_ = (counts.trained + counts.frozen) *
-                       static_cast<std::int64_t>(c10::elementSize(loading_.precision));
-  plan([&] {
-    model::Network outline = model::Network::uninitialised(about, {at::kMeta});
-    outline.adapter = std::const_pointer_cast<model::Adapter>(config.adapter_needs.instance);
-    if (about.encodes_lq) outline.encoder = about.decoder->make_encoder(about.vae, at::kMeta);
-    return std::make_unique<model::OasisModel>(std::move(outline), loading_);
-  });
+  needs_ = config.kind->evaluation_needs(config, loading_, world);
+  if (needs_.outline) plan(needs_.outline);
 }
 
 std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
@@ -141,13 +129,13 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
     const FreeVram vram = free_vram(device);
     budget = {.kind = infer::MemoryBudget::Kind::gpu,
               .device = TrainingRoom::usable_vram(vram.free, vram.total),
-              .host = budget.device - held_on_host_,
+              .host = budget.device - needs_.held_on_host,
               .shared = vram.shared};
   }
-  const std::int64_t free =
-      budget.device - held_on_device_ - (!device.is_cuda() || budget.shared ? held_on_host_ : 0);
-  budget.weights = weight_copy_bytes_;
-  budget.device = free - weight_copy_bytes_;
+  const std::int64_t free = budget.device - needs_.held_on_device -
+                            (!device.is_cuda() || budget.shared ? needs_.held_on_host : 0);
+  budget.weights = needs_.weight_copy_bytes;
+  budget.device = free - needs_.weight_copy_bytes;
   try {
     return disk_bytes_.emplace(evaluator_.plan(make_model(), device, budget));
   } catch (const Error& error) {
@@ -161,9 +149,9 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
                   "evaluation=off, and score the checkpoints on another device with oasis-eval "
                   "--model {} --dataset SET --output FOLDER",
                   format_size(std::max<std::int64_t>(free, 0)),
-                  weight_copy_bytes_ > 0 ? fmt::format("a copy of the model ({}) and ",
-                                                       format_size(weight_copy_bytes_))
-                                         : "",
+                  needs_.weight_copy_bytes > 0 ? fmt::format("a copy of the model ({}) and ",
+                                                             format_size(needs_.weight_copy_bytes))
+                                               : "",
                   output_.string()));
 }
 

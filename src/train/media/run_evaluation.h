@@ -25,7 +25,7 @@ class RunEvaluation final : public TestSets {
   /// are unusable, or if `train.best_metric` names a score that the evaluation does not compute.
   explicit RunEvaluation(const TrainConfig& config);
 
-  /// Sets the device for evaluation. For an OASIS model, also calls `plan`, with an estimate of the
+  /// Sets the device for evaluation. Also calls `plan`, if the kind of run can estimate the
   /// memory that training will hold between its steps. Call this before the run's model is loaded.
   void prepare(const TrainConfig& config, c10::Device device, int world);
   /// Loads the model folder or checkpoint `start` as `oasis-eval` would, evaluates it, and stores
@@ -48,11 +48,7 @@ class RunEvaluation final : public TestSets {
   std::string best_metric_;
   eval::RepeatedEvaluation evaluator_;
   model::LoadOptions loading_;
-  /// The bytes of VRAM and of host RAM that training will hold between its steps, but has not
-  /// allocated yet when the evaluation is planned.
-  std::int64_t held_on_device_ = 0, held_on_host_ = 0;
-  /// The size in bytes of the copy of the model's weights that an evaluation makes.
-  std::int64_t weight_copy_bytes_ = 0;
+  EvaluationNeeds needs_;
   std::optional<std::int64_t> disk_bytes_;  ///< the result of `plan`, once it has been called
 };
 

@@ -10,6 +10,7 @@
 #include "core/precision.h"
 #include "model/oasis/network.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/media/start_folder.h"
 #include "train/precision.h"
 #include "train/sharpness.h"
@@ -88,7 +89,7 @@ std::pair<double, double> pretraining_losses(const model::Network& network,
 
 nlohmann::json check_start(const TrainConfig& config, const Extensions& extensions,
                            c10::Device device) {
-  if (!config.trains_oasis() || !has_wan_encoder(config.start)) {
+  if (!config.kind->has_projector() || !has_wan_encoder(config.start)) {
     throw Error(ExitCode::usage,
                 "--check-start needs a run of OASIS whose start model has a VAE encoder");
   }

@@ -13,7 +13,6 @@
 #include "core/files/bundled_models.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
-#include "core/files/model_writing.h"
 #include "core/files/write_file.h"
 #include "core/precision.h"
 #include "core/progress.h"
@@ -29,12 +28,12 @@
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
 #include "train/extensions.h"
+#include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
 #include "train/media/held_out_clips.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
-#include "train/models/trainable_start.h"
 #include "train/precision.h"
 #include "train/run/finished_run.h"
 #include "train/run/ignored_changes.h"
@@ -43,7 +42,6 @@
 #include "train/run/run_results.h"
 #include "train/run/run_session.h"
 #include "train/start_model.h"
-#include "train/training_plan.h"
 
 namespace oasis::train {
 
@@ -83,63 +81,6 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 }
 
 namespace {
-
-/// `fit_projector` as the first step of a run whose configuration says `projector_init: ridge`, if
-/// the run uses the projector and it was never initialised nor trained; otherwise nothing. A new
-/// run that replaces the encoder always fits, since the start model has not used its projector.
-void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
-                       c10::Device device, bool is_new) {
-  if (!config.trains_oasis() || !config.projector_init.ridge) return;
-  if (describe_start(config, config).encodes_lq) return;
-  const bool is_unused = is_new && describe_start(config).encodes_lq;
-  if (!is_unused && model::projector_is_fit(config.start)) return;
-  const RidgeFit fit =
-      fit_projector(config, std::move(source), config.projector_init.samples, device);
-  log::info(
-      "{}: the projector was {} and is now fitted to the encoder's latents of {} samples (R2 "
-      "{:.3f}, RMSE {:.3f}, latent std {:.3f})",
-      config.start.string(), is_unused ? "unused" : "random", config.projector_init.samples,
-      fit.all.r2, fit.all.rmse, fit.all.deviation);
-}
-
-/// Gives the run its own copy of the start model, with a fitted projector. The fit is saved in the
-/// original too, for other runs, unless that is a bundled model or a checkpoint, or the run
-/// replaces the encoder.
-void prepare_start(TrainConfig config, const std::shared_ptr<const data::SampleSource>& source,
-                   c10::Device device, const Warn& warn) {
-  const ModelWriting hashes_once({});
-  const bool is_new = CheckpointFolder(config.output).steps().empty();
-  const bool only_in_copy = config.replaces_encoder || is_bundled_model(config.start);
-  if (is_new && !only_in_copy && !catalogue::model_at(config.start).checkpoint) {
-    if (config.projector_init.ridge && !describe_start(config, config).encodes_lq &&
-        model::read_metadata(config.start, "projector.safetensors")["origin"] == "ridge") {
-      warn(fmt::format(
-          "{}: reusing the projector of an earlier fit. To fit it to this run's data, run this "
-          "oasis-train command with --ridge {} on one device, then train from scratch",
-          config.start.string(), config.projector_init.samples));
-    }
-    prepare_projector(config, source, device, is_new);
-  }
-  keep_start(config);
-  config.start = own_start_path(config.output, config.start);
-  if (is_new || only_in_copy) prepare_projector(config, source, device, is_new);
-}
-
-/// Without an encoder there is nothing to fit it to: such a model is trained from scratch.
-void warn_of_random_projector(const TrainConfig& config, const Warn& warn) {
-  const model::ModelDescription about = describe_start(config, config);
-  if (about.encodes_lq && config.projector_init.ridge && !config.encodes_lq) {
-    warn(
-        "the start model encodes its LQ frames, so no projector is fitted and the result keeps the "
-        "encoder: to replace it, use adapt.yaml or set projector_init=replace_encoder");
-  }
-  if (about.encodes_lq || model::projector_is_fit(config.start)) return;
-  if (!about.decoder->is_vae()) return;
-  warn(
-      fmt::format("the projector of {} is still random, so training starts far below bicubic: "
-                  "start from the result of stage 1, or set projector_init=ridge",
-                  config.start.string()));
-}
 
 /// Photos and packed samples are no videos, and pairs are routed on their own LQ.
 std::optional<data::ClipIndex> index_with_videos(const TrainConfig& config) {
@@ -206,8 +147,8 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
 /// (packed samples or photos, if there are no videos). Its files are kept in `<output>/routing`,
 /// map and picture also in the output folder, where a resumed run finds them again.
 std::string prepare_head_map(const TrainConfig& config,
-                             std::shared_ptr<const data::SampleSource> source, c10::Device device,
-                             const Warn& warn) {
+                             std::shared_ptr<const data::SampleSource> source, std::int64_t samples,
+                             c10::Device device, const Warn& warn) {
   const model::ModelDescription about = describe_start(config);
   const std::filesystem::path file = resolve_head_map(config, about, config.output);
   if (config.head_map != "start" || is_named_head_map(file)) return file;
@@ -227,7 +168,7 @@ std::string prepare_head_map(const TrainConfig& config,
   for (const std::string& entry : nn::defined_patterns(about.head_map.value_or(nn::HeadMap()))) {
     options.patterns.push_back(entry);
   }
-  options.count = config.routing_samples;
+  options.count = samples;
   options.model = config.start;
   options.out = config.output / "routing";
   options.on_base = !about.trained;
@@ -244,16 +185,6 @@ std::string prepare_head_map(const TrainConfig& config,
   log::info("{}; saved in {}, with a plot next to it",
             routing::summary_sentence(map, options.patterns), file.string());
   return file.string();
-}
-
-/// Returns the model that a new run is compared with, or an empty path. That is the original, since
-/// the run's `copy` has no EMA weights, unless only the copy has a usable projector.
-std::filesystem::path start_to_score(const TrainConfig& config, const std::filesystem::path& copy) {
-  if (config.data.validation.empty() && !config.evaluation) return {};
-  if (!CheckpointFolder(config.output).steps().empty()) return {};
-  const bool is_random = config.trains_oasis() && !describe_start(config).encodes_lq &&
-                         !model::projector_is_fit(catalogue::folder_at(config.start));
-  return is_random && config.projector_init.ridge ? copy : config.start;
 }
 
 /// A run that read its data as earlier releases did keeps doing so.
@@ -336,32 +267,26 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   prepared.precision = training_precision(prepared, device);
   set_tf32_for(prepared.precision);
   if (placement.rank == 0) describe_precision(config, prepared.precision, device);
-  if (config.trains_oasis()) {
-    // A resumed run's copy of the start model is checked later, with better advice if it changed.
-    if (config.start != own_start_path(config.output, config.start)) {
-      require_trainable_start(prepared, placement.world);
-    }
-    require_training_room(prepared, device, placement.world);
-  }
+  config.kind->check(prepared, device, placement.world);
   if (evaluation) evaluation->prepare(prepared, device, placement.world);
   Validation validation;
   if (!dry_run) {
+    const auto fit = [&](const TrainConfig& run, std::int64_t samples) {
+      return fit_projector(run, source, samples, device);
+    };
+    const auto route_heads = [&](const TrainConfig& run, std::int64_t samples) {
+      return prepare_head_map(run, source, samples, device, warn);
+    };
+    // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
     ranks.rank_0_first([&] {
-      if (!config.start.empty()) {
-        if (placement.rank == 0) prepare_start(prepared, source, device, advises ? warn : ignore);
-        prepared.start = own_start_path(config.output, config.start);
-      }
-      if (config.trains_oasis()) {
-        warn_of_random_projector(prepared, warn);
-        prepared.head_map = prepare_head_map(prepared, source, device, warn);
-      }
-      // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
-      const std::filesystem::path start = start_to_score(config, prepared.start);
+      std::filesystem::path start = config.kind->prepare_start(
+          prepared, {fit, route_heads, warn, advises ? warn : ignore, placement.rank == 0});
+      // Only a new run scores its start model.
+      if (!CheckpointFolder(config.output).steps().empty()) start.clear();
       validation = make_validation(prepared, device, placement.rank, warn, start);
       if (evaluation && !start.empty()) evaluation->score_start(start);
     });
-  } else if (config.trains_oasis() && !describe_start(config).head_map &&
-             config.head_map == "start") {
+  } else if (config.head_map == "start" && !describe_start(config).head_map) {
     prepared.head_map = "all_global";  // the map that training will find costs less
   }
   return {std::move(prepared),       std::move(source),     device,

@@ -24,6 +24,7 @@
 #include "oasis/core/log.h"
 #include "oasis/metrics/ewarp.h"
 #include "routing/media/pictures.h"
+#include "train/kinds/run_kind.h"
 #include "train/media/latent_image.h"
 #include "train/media/training_samples.h"
 #include "train/run/failure_of.h"
@@ -132,7 +133,7 @@ class Clips {
         options_(validation_options(config)),
         pipeline_(validation_pipeline(config, index_)),
         source_(index_, options_, pipeline_),
-        sharpen_(config.trains_oasis() ? std::nullopt : config.sharpen),
+        sharpen_(config.kind->validation_sharpening(config)),
         metric_(config.best.metric),
         distance_(make_distance(config.best, device)) {
     for (std::size_t i = 0; i < std::min(kKept, source_.epoch_size()); ++i) {
@@ -286,7 +287,7 @@ ValidationResult score_start(Clips& clips, TrainConfig config, const fs::path& s
   config.start = start;
   std::unique_ptr<TrainableModel> model;
   // It may not load by itself: the run could replace a custom pattern that this program lacks.
-  const std::string problem = failure_of([&] { model = load_start_model(config, device); });
+  const std::string problem = failure_of([&] { model = config.kind->load_start(config, device); });
   if (!model) {
     log::warn("the start model is not scored, so the result cannot be compared: {}", problem);
     return {};
@@ -325,10 +326,10 @@ Validation make_validation(const TrainConfig& config, c10::Device device, int ra
   const auto clips = std::make_shared<Clips>(config, device, warn);
   const ValidationResult of_start =
       start.empty() ? ValidationResult() : score_start(*clips, config, start, device);
-  // A custom model has no start folder: it is scored as its factory built it.
-  return [clips, of_start, is_custom = config.supplied.model](TrainableModel& model,
+  // A model without a start folder is scored as it was built.
+  return [clips, of_start, is_stored = !config.start.empty()](TrainableModel& model,
                                                               std::int64_t step) {
-    return step == 0 && !is_custom ? of_start : clips->score(model, step);
+    return step == 0 && is_stored ? of_start : clips->score(model, step);
   };
 }
 

@@ -15,21 +15,17 @@
 
 namespace oasis::train {
 
-struct TrainConfig;
-
-/// Loads `config.start` as inference runs it: with its own encoder, head map, timestep and EMA
-/// weights. It computes like a model in training, so that equal weights get equal scores.
-std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device);
-
 /// A micro-batch on the device, and everything else that changes from one pass to the next.
 struct MicroBatch {
   at::Tensor lq = {}, hq = {};
-  at::Tensor condition = {};  ///< 1 where the decoder sees the LQ frames; undefined: everywhere
   Shifts shifts = {};         ///< of the crops that LPIPS and the discriminator see
   std::vector<PhiloxCounter> lpips_draws = {}, model_draws = {};  ///< random words for each sample
   std::int64_t step = 0;                                          ///< see `LossInputs`
   bool updates_model = true;                                      ///< see `LossInputs`
   bool critic_only = false;  ///< the only built-in loss is then the discriminator's
+  std::vector<double> condition_draws = {};  ///< a uniform number in [0, 1) for each sample
+  std::uint64_t seed =
+      0;  ///< for the default generator, so that a resumed run draws the same noise
 };
 
 /// Frames with which all losses compare the model's output.
@@ -53,6 +49,7 @@ using ForwardPass = std::function<StepPrediction(const MicroBatch&)>;
 enum class GainSource : std::uint8_t { none, frames, frames_or_decoded_latent };
 
 using MakeUpscaler = std::function<std::unique_ptr<model::ClipModel>()>;
+using UpscalerFrom = std::function<std::unique_ptr<model::ClipModel>(const checkpoint::StateDict&)>;
 
 /// A model, and the functions through which the trainer runs it.
 struct ModelInTraining {
@@ -70,11 +67,17 @@ struct ModelInTraining {
   /// network with the initial ones. A user's adapter or custom model is not copied. Only runs with
   /// `evaluation` can rely on this function.
   MakeUpscaler make_upscaler = {};
+  /// If set, an evaluation uses this in place of `make_upscaler`, with the optimizer's fp32
+  /// weights.
+  UpscalerFrom upscaler_from = {};
 };
 
-/// Builds the model that `config` trains; `config` must outlive it. Throws `oasis::Error` if
-/// something is missing or incompatible.
-ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device device,
-                                     const Extensions& extensions = {});
+/// What is known about an evaluation's memory before the model is loaded.
+struct EvaluationNeeds {
+  /// The bytes of VRAM and of host RAM that training will hold between its steps.
+  std::int64_t held_on_device = 0, held_on_host = 0;
+  std::int64_t weight_copy_bytes = 0;  ///< the copy of the weights that an evaluation makes
+  MakeUpscaler outline = {};           ///< builds the model without weights; empty if unknown
+};
 
 }  // namespace oasis::train

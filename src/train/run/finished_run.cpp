@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "checkpoint/safetensors.h"
-#include "model/custom/custom_folder.h"
+#include "model/model_folder.h"
 #include "oasis/core/log.h"
-#include "train/config/sections.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
 #include "train/run/ignored_changes.h"
@@ -63,13 +63,9 @@ void keep_finished_settings(TrainConfig& config) {
   // Enable the EMA only if the checkpoint has one. Its decay is irrelevant, as no step will run.
   config.optimizer.ema_decay =
       saved.shards.front().contains("ema") ? std::optional(0.0) : std::nullopt;
-  // Reapply the checkpoint's `custom:` settings only if the custom model must still be saved or
-  // scored. Reapplying them can fail, since they may name files that have moved.
-  if (config.supplied.model &&
-      model::custom_settings(saved.config) != model::custom_settings(config.text) &&
-      (!has_result(config.output, saved.step) || lacks_validation(config, saved))) {
-    configure_inference(root, config.supplied.configure);
-  }
+  config.kind->restore_settings(config, saved.config, [&] {
+    return !has_result(config.output, saved.step) || lacks_validation(config, saved);
+  });
 }
 
 std::string changes_after_the_end(const TrainConfig& config) {

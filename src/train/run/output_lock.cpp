@@ -10,6 +10,7 @@
 #include "core/files/bundled_models.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 
 namespace oasis::train {
@@ -63,16 +64,11 @@ void refuse_to_overwrite(const fs::path& output, const std::string& remedy) {
 }
 
 void refuse_foreign_folders(const TrainConfig& config) {
-  // Skip the check if a run of a custom model has already written a log here. Up to release 0.9.0,
-  // such a run's model folders had no model.yaml, so they would be wrongly refused.
-  if (config.supplied.model && fs::exists(config.output / "log.csv")) return;
   for (const char* name : {"model", "best"}) {
     const auto folder = config.output / name;
     std::error_code none;
     const bool there = fs::exists(folder, none);
-    if (!there || fs::is_empty(folder) || fs::exists(folder / "model.yaml")) {
-      continue;
-    }
+    if (!there || config.kind->is_result(folder) || fs::is_empty(folder)) continue;
     throw Error(
         ExitCode::usage,
         fmt::format(

@@ -50,7 +50,7 @@ std::vector<std::string> needed_files(const model::ModelFolder& start, const Tra
   // "dit_lora" is included so that the trained model can record the start model's LoRA as merged.
   std::vector<std::string> names = {"projector",   "dit",     "decoder", "empty_prompt",
                                     "vae_encoder", "network", "adapter", "dit_lora"};
-  if (config.trains_oasis() && config.head_map == "start" && start.card.trained &&
+  if (config.head_map == "start" && start.card.trained &&
       !is_named_head_map(
           resolve_head_map(config, model::read_model_description(start), config.output))) {
     names.insert(names.end(), {"projector_ema", "dit_ema", "adapter_ema"});

@@ -7,7 +7,6 @@
 #include <cstdlib>
 #include <map>
 #include <regex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -16,9 +15,9 @@
 #include "core/files/home_path.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/model_description.h"
-#include "model/wan/dit_lora.h"
 #include "oasis/core/log.h"
 #include "train/config/stated_settings.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
 #include "train/run/run_results.h"
@@ -59,30 +58,6 @@ std::vector<std::string> changed_keys(const KeyValues& before, const KeyValues& 
 
 KeyValues stated_keys(const std::string& text) {
   return stated_settings(config::ConfigNode::parse(as_recorded(text), "the settings"));
-}
-
-/// Returns the settings that must not change when a run is resumed, with their defaults filled in.
-KeyValues fixed_keys(const ModelRecipe& recipe) {
-  KeyValues keys = {
-      {"stage", std::to_string(recipe.stage)},
-      {"pretrain", pretraining_names()[static_cast<std::size_t>(recipe.pretrain)].first},
-      {"train.parts", part_names()[static_cast<std::size_t>(recipe.parts)].first},
-      {"projector", recipe.projector_learns ? "learns" : "frozen"},
-      {"encodes_lq", recipe.encodes_lq ? "true" : "false"}};
-  if (recipe.replaces_encoder) keys["projector_init"] = "replace_encoder";
-  if (recipe.lora) {
-    const auto& targets =
-        recipe.lora->targets.empty() ? model::lora_targets() : recipe.lora->targets;
-    keys["lora.rank"] = fmt::to_string(recipe.lora->rank);
-    keys["lora.alpha"] = fmt::to_string(recipe.lora->alpha);
-    keys["lora.targets"] = fmt::format("{}", std::set(targets.begin(), targets.end()));
-  }
-  if (recipe.network && recipe.start.empty()) {
-    keys["network.channels"] = fmt::to_string(recipe.network->channels);
-    keys["network.layers"] = fmt::to_string(recipe.network->layers);
-    keys["network.scale"] = fmt::to_string(recipe.scale);
-  }
-  return keys;
 }
 
 /// The timestep and sigma with which `recipe` trains the start model of `config`.
@@ -204,13 +179,27 @@ nlohmann::json changed_settings(const std::string& before, const std::string& no
   return changes;
 }
 
+std::vector<std::string> changes_to_the_step(const TrainConfig& config, const ResumedRun& run) {
+  const auto& [checkpoint, origin, before, now] = run;
+  std::vector<std::string> changes =
+      changed_keys(step_keys(config, before), step_keys(config, now));
+  const bool identified = !origin.identity.empty();
+  if (changes.empty() && (identified || before.head_map != now.head_map || before.rho != now.rho)) {
+    const std::string heads = identified
+                                  ? saved_head_map(origin, checkpoint)
+                                  : resolve_head_map(before, describe_start(config), config.output);
+    if (has_other_heads(config, heads)) changes.push_back("head_map or rho: the run uses " + heads);
+  }
+  return changes;
+}
+
 void require_same_run(const TrainConfig& config, bool reports) {
   const fs::path newest = CheckpointFolder(config.output).newest_readable();
   if (newest.empty()) return;
   const TrainingState saved = read_state(newest);
   const auto saved_root = config::ConfigNode::parse(saved.config, newest / "state.json");
   const auto root = config::ConfigNode::parse(config.text, "the configuration");
-  const ModelRecipe before = read_saved_recipe(saved_root), now = read_saved_recipe(root);
+  const SavedRecipe before = read_saved_recipe(saved_root), now = read_saved_recipe(root);
 
   std::vector<std::string> conflicts = changed_keys(fixed_keys(before), fixed_keys(now));
   const bool identified = !saved.origin.identity.empty();
@@ -222,20 +211,9 @@ void require_same_run(const TrainConfig& config, bool reports) {
             ? fmt::format("start: {} has changed", now.start.string())
             : fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
   }
-  if (config.supplied.model && !identified && before.start != now.start) {
-    conflicts.push_back(fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
-  }
   if (conflicts.empty()) conflicts = adapter_conflicts(saved, config);
-  if (conflicts.empty() && config.trains_oasis()) {
-    conflicts = changed_keys(step_keys(config, before), step_keys(config, now));
-  }
-  if (conflicts.empty() && config.trains_oasis() &&
-      (identified || before.head_map != now.head_map || before.rho != now.rho)) {
-    const std::string heads = identified
-                                  ? saved_head_map(saved.origin, newest)
-                                  : resolve_head_map(before, describe_start(config), config.output);
-    if (has_other_heads(config, heads))
-      conflicts.push_back("head_map or rho: the run uses " + heads);
+  if (conflicts.empty()) {
+    conflicts = config.kind->resume_conflicts(config, {newest, saved.origin, before, now});
   }
   if (!conflicts.empty() && conflicts.front().starts_with("lora.")) {
     advice = fmt::format(", with --set start={} to keep its progress", as_typed(config.output));

@@ -3,6 +3,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "train/train_config.h"
+#include "trainable/run_origin.h"
 
 namespace oasis::train {
 
@@ -12,6 +13,16 @@ namespace oasis::train {
 nlohmann::json changed_settings(const std::string& before, const std::string& now,
                                 const std::string& adapter_before = {},
                                 const std::string& adapter_now = {});
+
+/// A run's newest checkpoint, and the model's settings then and now, as they were written.
+struct ResumedRun {
+  std::filesystem::path checkpoint;
+  RunOrigin origin;
+  ModelRecipe before, now;
+};
+
+/// Lists the changes to the timestep, sigma and head map of an OASIS model since its checkpoint.
+std::vector<std::string> changes_to_the_step(const TrainConfig& config, const ResumedRun& run);
 
 /// Checks that `config` can resume the newest checkpoint in its output folder, if there is one.
 /// Throws `oasis::Error` (usage) if the stage, start model or architecture differs. If `reports` is

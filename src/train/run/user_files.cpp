@@ -2,13 +2,11 @@
 
 #include <unistd.h>
 
-#include <map>
+#include <algorithm>
 #include <regex>
 #include <string>
 
 #include "core/files/copy_bytes.h"
-#include "model/model_folder.h"
-#include "train/run/failure_of.h"
 
 namespace oasis::train {
 namespace {
@@ -32,18 +30,18 @@ void carry_over(const fs::path& from, const fs::path& to) {
 
 }  // namespace
 
-void keep_user_files(const fs::path& old, const fs::path& fresh, bool is_custom) {
+void keep_user_files(const fs::path& old, const fs::path& fresh,
+                     const std::vector<std::string>& own) {
   if (!exists(old)) return;
   // The files that the trainer writes only with some settings. A stale one would be loaded as a
   // part of the new model.
   static const std::regex optional(
       R"(((projector|dit|dit_lora|decoder|adapter|weights)_ema|dit_lora|adapter|buffers|)"
       R"(vae_encoder|empty_prompt)\.safetensors|head_map\.yaml|validation_score\.json)");
-  std::map<std::string, std::string> listed;
-  if (is_custom) failure_of([&] { listed = model::ModelFolder(old).card.files; });
   for (const fs::path& item : fs::directory_iterator(old)) {
     const std::string name = item.filename();
-    if (!listed.contains(name) && !std::regex_match(name, optional)) carry_over(item, fresh / name);
+    if (std::ranges::count(own, name) > 0 || std::regex_match(name, optional)) continue;
+    carry_over(item, fresh / name);
   }
 }
 

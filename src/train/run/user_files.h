@@ -1,13 +1,15 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
+#include <vector>
 
 namespace oasis::train {
 
 /// Adds everything in the model folder `old` that the trainer did not write to its replacement
-/// `fresh`, by hard links where possible. A custom model (`is_custom`) names its own weight files,
-/// so all that its model.yaml lists count as the trainer's. Throws if a file cannot be added.
+/// `fresh`, by hard links where possible. The files named in `own` count as the trainer's.
+/// Throws if a file cannot be added.
 void keep_user_files(const std::filesystem::path& old, const std::filesystem::path& fresh,
-                     bool is_custom);
+                     const std::vector<std::string>& own);
 
 }  // namespace oasis::train

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "../adapters/adapters_fixture.h"
+#include "../small_run.h"
 #include "support/paths.h"
 
 namespace oasis::train::testing {
@@ -20,6 +21,36 @@ struct KeyRow {
   {                                                             \
     (setting), [](const TrainConfig& c) { return (condition); } \
   }
+
+SavedRecipe saved_recipe(const TrainConfig& config) {
+  return read_saved_recipe(config::ConfigNode::parse(config.text, ""));
+}
+
+nn::NamedTensors trained_by(const TrainConfig& config) {
+  return config.kind->make_model(config, at::kCPU, {}).model->trained();
+}
+
+StepPrediction pass_of(TrainConfig config, std::uint64_t seed = 0) {
+  config.precision = "fp32";
+  const data::TrainingSample sample = WavesSource().sample(0);
+  return config.kind->make_model(config, at::kCPU, {})
+      .pass({.lq = sample.lq.unsqueeze(0), .hq = sample.hq.unsqueeze(0), .seed = seed});
+}
+
+/// Measures the standard deviation of the noise that a pass adds to the latent.
+double latent_noise_of(const TrainConfig& config) {
+  const at::Tensor change = pass_of(config, 1).output.latent - pass_of(config, 2).output.latent;
+  return change.std().item<double>() / std::sqrt(2);
+}
+
+/// Whether the pass decodes the latent of the encoder in `teacher`, a folder beside the start
+/// model.
+bool is_taught_by(const TrainConfig& config, const std::string& teacher) {
+  const StepPrediction pass = pass_of(config);
+  const model::ModelFolder folder(config.start.parent_path() / teacher);
+  const auto encoder = model::load_encoder(folder, model::read_model_description(folder), {});
+  return pass.output.latent.allclose(encoder->encode_streamed(pass.targets[0].frames), 0, 1e-4);
+}
 
 class ConfigurationKeys : public Adapters {
  protected:
@@ -36,7 +67,7 @@ class ConfigurationKeys : public Adapters {
       EXPECT_FALSE(holds(without));
       EXPECT_TRUE(holds(with));
       if (!saved) continue;
-      static_cast<ModelRecipe&>(with) = read_saved_recipe(config::ConfigNode::parse(with.text, ""));
+      static_cast<ModelRecipe&>(with) = saved_recipe(with);
       EXPECT_TRUE(holds(with)) << "in the saved recipe";
     }
   }
@@ -69,7 +100,8 @@ class ConfigurationKeys : public Adapters {
 TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
   const std::string wan = folder_ / "wan", other = folder_ / "other";
   model::initialise_model_folder(wan, smallest_with_vae(), 3);
-  std::filesystem::copy(wan, other);
+  model::initialise_model_folder(other, smallest_with_vae(), 4);
+  model::initialise_model_folder(folder_ / "light", smallest_model(), 4);
   const auto oasis_with = [&](Overrides more) {
     more.insert(more.begin(), {"start=" + wan, "head_map=start"});
     return more;
@@ -87,8 +119,10 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("train.parts=all", c.parts == TrainedParts::all)},
         /*saved=*/true);
   check({"network.layers=2"},
-        {ROW("network.channels=3", c.network && c.network->channels == 3),
-         ROW("network.layers=3", c.network && c.network->layers == 3),
+        {ROW("network.channels=3",
+             trained_by(c)[0].second.size(0) == 3 && saved_recipe(c).network->channels == 3),
+         ROW("network.layers=3",
+             trained_by(c).size() == 5 * 3 - 1 && saved_recipe(c).network->layers == 3),
          ROW("network.scale=2", c.scale == 2)},
         /*saved=*/true);
   check(oasis_with({"evaluation.datasets=."}),
@@ -98,14 +132,19 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("evaluation.frames=1:2", c.evaluation && c.evaluation->frames == "1:2")});
   check({"network.layers=2"}, {ROW("teacher=bicubic", c.teacher == "bicubic"),
                                ROW("teacher_frames=9", c.teacher_frames == 9)});
-  const Overrides pretraining = {"start=" + wan, "pretrain=decoder", "loss.latent=off"};
-  check(pretraining, {ROW("pretrain=autoencoder", c.pretrain == Pretraining::autoencoder)},
+  model::initialise_model_folder(folder_ / "mini", smallest_with_rescaler(), 3);
+  const Overrides pretraining = {"start=" + (folder_ / "mini").string(), "pretrain=decoder",
+                                 "loss.latent=off"};
+  check(pretraining,
+        {ROW("pretrain=autoencoder", trained_by(c)[0].first.starts_with("vae_encoder.") &&
+                                         saved_recipe(c).pretrain == Pretraining::autoencoder)},
         /*saved=*/true);
-  check(pretraining, {ROW("latent_noise=0.3", c.latent_noise == 0.3),
+  check(pretraining, {ROW("latent_noise=3", std::abs(latent_noise_of(c) - 3) < 0.5),
                       ROW("optimizer.muon=0.3", c.optimizer.muon_rate == 0.3)});
-  check(oasis_with({"train.parts=decoder", "loss.latent=off", "distil.teacher=" + wan}),
-        {ROW("distil.teacher=" + other, c.distil && c.distil->teacher.filename() == "other"),
-         ROW("distil.share=0.3", c.distil && c.distil->share == 0.3)});
+  check({"start=" + (folder_ / "light").string(), "head_map=all_global", "train.parts=decoder",
+         "loss.latent=off", "distil.teacher=" + wan},
+        {ROW("distil.teacher=" + other, is_taught_by(c, "other")),
+         ROW("distil.share=0.3", pass_of(c).targets.back().weight == 0.3)});
   check(oasis_with({active_, "data.validation=.", "loss.flow=dis", "loss.lpips_trunk=.",
                     "loss.lpips_linear=."}),
         {ROW("optimizer.adapter_lr=0.3", c.optimizer.adapter_rate == 0.3),
@@ -127,15 +166,15 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("seed=7", c.seed == 7),
          ROW("precision=fp32", c.precision == "fp32"),
          ROW("custom={bytes: 7}", c.needs.frozen_bytes == 7),
-         ROW("projector_init=ridge", c.projector_init.ridge),
-         ROW("projector_init_samples=7", c.projector_init.samples == 7),
-         ROW("routing_samples=7", c.routing_samples == 7),
+         ROW("projector_init=ridge", oasis_settings(c).fits_projector),
+         ROW("projector_init_samples=7", oasis_settings(c).projector_samples == 7),
+         ROW("routing_samples=7", oasis_settings(c).routing_samples == 7),
          ROW("adapter={name: empty}", c.adapter.find("empty") != std::string::npos),
          ROW("train.steps=7", c.steps == 7 && c.optimizer.rate.total_steps == 7),
-         ROW("train.decoded_frames=7", c.decoded_frames == 7),
+         ROW("train.decoded_frames=7", oasis_settings(c).decoded_frames == 7),
          ROW("train.recompute=dit", c.recompute == Recompute::dit),
          ROW("train.offload=on", c.offload == Offload::on),
-         ROW("train.condition_dropout=0.3", c.condition_dropout == 0.3),
+         ROW("train.condition_dropout=0.3", oasis_settings(c).condition_dropout == 0.3),
          ROW("train.clean_fraction=0.3", c.clean_fraction == 0.3),
          ROW("train.save_every=7", c.save_every == 7),
          ROW("train.keep_last=7", c.keep_last == 7),

@@ -18,6 +18,7 @@
 #include "support/error_of.h"
 #include "support/temporary_folder.h"
 #include "tiny_run.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/disk_space.h"
 #include "train/run/run_results.h"
 
@@ -53,7 +54,7 @@ class History {
  public:
   explicit History(unsigned seed) : random_(seed) {
     config_.output = run_;
-    config_.start = folder_.path() / "start";
+    config_.kind = custom_run();
     config_.precision = "fp32";
     config_.global_batch = config_.data.threads = config_.data.ahead = 1;
     config_.loss.latent = config_.loss.warp = 0;

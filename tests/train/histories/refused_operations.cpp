@@ -13,6 +13,7 @@
 #include "support/error_of.h"
 #include "support/folder_test.h"
 #include "tiny_run.h"
+#include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/run_results.h"
 #ifdef OASIS_WITH_MEDIA
@@ -151,7 +152,7 @@ TEST_F(SmallDisk, TheFinalModelDisplacesAnOlderCheckpoint) {
   TrainConfig config;
   config.output = folder_;
   config.precision = "fp32";
-  config.start = folder_ / "start";
+  config.kind = custom_run();
   config.global_batch = config.data.threads = config.data.ahead = config.save_every = 1;
   config.steps = 2;
   config.loss.latent = config.loss.warp = 0;
@@ -307,7 +308,7 @@ TEST_F(RefusedOperations, AnExchangeThatFailsAtAnyRenameLosesNothing) {
 TEST_F(RefusedOperations, TheFinalModelIsKept) {
   TrainConfig config;
   config.output = folder_;
-  config.start = folder_ / "start";
+  config.kind = custom_run();
   config.precision = "fp32";
   config.steps = config.global_batch = config.data.threads = config.data.ahead = 1;
   config.loss.latent = config.loss.warp = 0;

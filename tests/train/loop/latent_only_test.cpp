@@ -62,7 +62,7 @@ class LatentOnly : public test::FolderTest {
 
 TEST_F(LatentOnly, ThePassMakesNoFrames) {
   const TrainConfig run = config("run", 1);
-  const auto model = make_trainable_model(run, c10::kCPU);
+  const auto model = run.kind->make_model(run, c10::kCPU, {});
   const data::TrainingSample pair = testing::WavesSource().sample(0);
   const StepPrediction step = model.pass({pair.lq.unsqueeze(0), pair.hq.unsqueeze(0)});
   EXPECT_FALSE(step.output.video.defined());

@@ -122,7 +122,7 @@ TEST_F(RandomDraws, OfTheTrainerDependOnTheSeedAndTheSample) {
   config.loss.latent = config.loss.warp = 0;
   config.loss.shift = 15;
   config.clean_fraction = 0.5;
-  config.decoded_frames = 1;
+  oasis_settings(config).decoded_frames = 1;
   config.supplied.losses = true;
   const auto spy = make_loss_term("spy", 1, [](const LossInputs& in) {
     drawn = {{"shift y", in.shifts.at(0)[0]},
@@ -138,12 +138,11 @@ TEST_F(RandomDraws, OfTheTrainerDependOnTheSeedAndTheSample) {
   // The gradient of the frames begins where the part that LPIPS sees does.
   struct Frames : TrainableModel {
     Frames() { trained_ = {{"frames", at::rand({1, 3, 5, 64, 64}).requires_grad_()}}; }
-    Output forward(const at::Tensor& /*lq*/, const at::Tensor& condition) override {
+    Output forward(const at::Tensor& /*lq*/, const at::Tensor& /*condition*/) override {
       const at::Tensor video = trained_[0].second.clone();
-      video.register_hook([seen = condition.item<double>()](const at::Tensor& gradient) {
+      video.register_hook([](const at::Tensor& gradient) {
         const at::Tensor corner = gradient.nonzero().amin(0);
-        drawn = {{"condition", seen},
-                 {"frame", corner[2].item<double>()},
+        drawn = {{"frame", corner[2].item<double>()},
                  {"y", corner[3].item<double>()},
                  {"x", corner[4].item<double>()}};
       });
@@ -159,11 +158,25 @@ TEST_F(RandomDraws, OfTheTrainerDependOnTheSeedAndTheSample) {
   loss.lpips_frames = 1;
   loss.lpips_crop = 32;
   loss.shift = 0;
-  config.condition_dropout = 0.5;
-  config.supplied.model = true;
+  config.kind = custom_run();
   expect_of_passes(
       {.model = [](c10::Device, c10::ScalarType) { return std::make_unique<Frames>(); }},
-      {"condition", "frame", "y", "x"});
+      {"frame", "y", "x"});
+}
+
+TEST_F(RandomDraws, OfTheConditionDependOnTheSeedAndTheSample) {
+  TrainConfig config = small_run(folder_, "run", 1);
+  model::initialise_model_folder(config.start, smallest_model(), 1);
+  wake_last_layer(config.start, "decoder.safetensors", smallest_model().decoder->zero_layer());
+  oasis_settings(config).condition_dropout = 0.5;
+  Objective objective(config, at::kCPU, {}, {});
+  data::TrainingSample sample = small_waves()->sample(0);
+  expect_random(config, {"condition"}, [&](std::uint64_t uid) {
+    sample.uid = uid;
+    DeviceValues values;
+    objective.backward({sample}, 0, 1, false, values);
+    return Drawn{{"condition", values.at("loss").item<double>()}};
+  });
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 #include "../tiny_training.h"
 #include "oasis/routing/routing_model.h"
 #include "support/temporary_folder.h"
-#include "train/models/trainable_model.h"
+#include "train/kinds/run_kind.h"
 #include "train/train_config.h"
 
 namespace oasis::train {
@@ -44,7 +44,7 @@ TEST(OneStep, TrainingRoutingAndInferenceCallTheSameFunction) {
   TrainConfig config;
   config.start = folder;
   config.head_map = "all_global";
-  const ModelInTraining training = make_trainable_model(config, at::kCPU);
+  const ModelInTraining training = config.kind->make_model(config, at::kCPU, {});
   EXPECT_EQ(restore_calls([&] { video = training.pass({lq, hq}).output.video; }), 1);
   EXPECT_TRUE(at::allclose(video, expected, 1e-4, 1e-4));
 

@@ -1,6 +1,4 @@
 // Pretraining of a base model by oasis-train: its autoencoder, its DiT and its decoder.
-#include "train/models/pretraining.h"
-
 #include <gmock/gmock.h>
 #include <torch/types.h>
 #include <torch/utils.h>
@@ -10,6 +8,7 @@
 #include "../forked_programs.h"
 #include "../tiny_training.h"
 #include "model/bicubic_x4.h"
+#include "train/kinds/run_kind.h"
 
 namespace oasis::train {
 namespace {
@@ -38,10 +37,18 @@ class PretrainingRun : public testing::ForkingTest {
         before, [&](const auto& item) { return at::equal(item.second, after.at(item.first)); });
   }
 
+  std::unique_ptr<TrainableModel> load_part(Pretraining part, const std::string& model) const {
+    TrainConfig config;
+    config.kind = pretraining_run(part);
+    config.start = folder_ / model;
+    return config.kind->make_model(config, at::kCPU, {}).model;
+  }
+
   /// Returns the prediction of one part of a model folder for `hq_`, with fixed noise.
   TrainableModel::Prediction predict(Pretraining part, const std::string& model) const {
+    const auto loaded = load_part(part, model);
     torch::manual_seed(1);
-    return make_pretrained_part(part, folder_ / model, {})->predict_for_loss({}, hq_, {}, true);
+    return loaded->predict_for_loss({}, hq_, {}, true);
   }
 
   at::Tensor hq_ = testing::WavesSource().sample(0).hq.expand({3, -1, -1, -1, -1}) / 4;
@@ -56,7 +63,7 @@ TEST_F(PretrainingRun, TrainsBothHalvesOfTheAutoencoderAndNothingElse) {
   EXPECT_EQ(shell_forked("oasis-convert verify out/model"), 0) << said();
 
   // The master weights of a run in bf16 start from these values.
-  const auto part = make_pretrained_part(Pretraining::autoencoder, folder_ / "start", {});
+  const auto part = load_part(Pretraining::autoencoder, "start");
   const checkpoint::StateDict unrounded = part->unrounded();
   for (const auto& [name, tensor] : part->trained()) {
     ASSERT_TRUE(unrounded.contains(name) && tensor.equal(unrounded.at(name).to(tensor))) << name;

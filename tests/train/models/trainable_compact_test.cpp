@@ -22,7 +22,7 @@ class CompactTraining : public ::testing::Test {
   TrainConfig config(const std::string& output, std::int64_t steps) const {
     TrainConfig config;
     config.output = scratch_ / output;
-    config.network = NetworkConfig{.channels = 12, .layers = 1};
+    config.kind = testing::kind_with(scratch_.path(), {"network={channels: 12, layers: 1}"});
     config.steps = steps;
     config.save_every = 5;
     config.global_batch = config.micro_batch = 2;

@@ -59,7 +59,7 @@ TEST(BlurWatch, TheTrainerWarnsOnceAndCountsValidationsBeforeAResume) {
   const testing::Scratch scratch;
   TrainConfig config;
   config.output = scratch / "run";
-  config.network = {.channels = 4, .layers = 1};
+  config.kind = testing::kind_with(scratch.path(), {"network={channels: 4, layers: 1}"});
   config.global_batch = config.validate_every = config.data.threads = 1;
   config.loss.latent = 0;
   config.loss.flow = FlowKind::dis;

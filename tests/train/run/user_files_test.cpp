@@ -4,6 +4,7 @@
 
 #include "model/model_folder.h"
 #include "support/folder_test.h"
+#include "train/kinds/run_kind.h"
 
 namespace oasis::train {
 namespace {
@@ -21,7 +22,7 @@ TEST_F(UserFiles, AreKeptWhileTheTrainersStaleFilesGo) {
   std::filesystem::create_symlink("absent", folder_ / "old/link");
   // As after `oasis-convert verify --update`, model.yaml lists the user's weights too.
   model::write_model_card(folder_ / "old", {});
-  keep_user_files(folder_ / "old", folder_ / "new", /*is_custom=*/false);
+  keep_user_files(folder_ / "old", folder_ / "new", oasis_run()->own_files(folder_ / "old"));
   for (const std::string name : stale) EXPECT_FALSE(exists(folder_ / "new" / name)) << name;
   for (const std::string name : mine) EXPECT_EQ(read_file("new/" + name), "mine") << name;
   EXPECT_EQ(read_file("new/dit.safetensors"), "new");
@@ -35,7 +36,7 @@ TEST_F(UserFiles, DoNotIncludeWhatACustomModelHasSaved) {
   model::write_model_card(folder_ / "old", card);
   write_file("old/export.safetensors", "mine");
   write_file("new/model.yaml");
-  keep_user_files(folder_ / "old", folder_ / "new", /*is_custom=*/true);
+  keep_user_files(folder_ / "old", folder_ / "new", custom_run()->own_files(folder_ / "old"));
   EXPECT_FALSE(exists(folder_ / "new/averaged.safetensors"));
   EXPECT_EQ(read_file("new/export.safetensors"), "mine");
 }

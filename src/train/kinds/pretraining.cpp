@@ -1,17 +1,22 @@
-#include "train/models/pretraining.h"
-
+// Pretrains the autoencoder, the decoder or the DiT of a base model on HQ clips alone. The result
+// is a copy of the start model with that part's new weights, marked as not yet trained to upscale.
 #include <ATen/ATen.h>
 #include <fmt/format.h>
 
 #include <string>
 #include <vector>
 
+#include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
+#include "config/read_value.h"
+#include "core/files/home_path.h"
 #include "core/precision.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter.h"
 #include "model/oasis/initialise_model.h"
 #include "model/oasis/network.h"
 #include "oasis/core/error.h"
+#include "train/kinds/run_kind.h"
 
 namespace oasis::train {
 namespace {
@@ -163,24 +168,95 @@ class PretrainedDit final : public PretrainedBase {
   }
 };
 
+class PretrainingRun final : public RunKind {
+ public:
+  explicit PretrainingRun(Pretraining part) : part_(part) {}
+
+  StartModel read_model(const config::ConfigNode& root, TrainConfig& config,
+                        Missing& /*missing*/) override {
+    return find_start(root, config);
+  }
+
+  void read_loss(const config::ConfigNode& node, LossConfig& loss) override {
+    read_latent_losses(node, loss);
+  }
+
+  void read_rest(const config::ConfigNode& root, TrainConfig& config,
+                 Missing& /*missing*/) override {
+    require_latent_frames(root, config);
+    if (!config.data.validation.empty()) {
+      root.fail("data.validation",
+                "pretrain does not upscale, so it cannot be validated: remove data.validation");
+    }
+    if (config.evaluation) {
+      root.fail("evaluation",
+                "pretrain does not upscale, so it cannot be scored: remove evaluation");
+    }
+    if (config.loss.equivariance > 0) {
+      root.fail("loss.equivariance",
+                "pretrain does not restore LQ frames: remove loss.equivariance");
+    }
+    if (config.loss.projected_target) {
+      root.fail("loss.latent_target",
+                "pretrain does not use the projector: remove loss.latent_target");
+    }
+    if (part_ == Pretraining::decoder && config.loss.latent > 0) {
+      root.fail("loss.latent",
+                "pretrain: decoder does not change the latent: set loss.latent to off");
+    }
+    if (part_ == Pretraining::dit && config.loss.needs_video()) {
+      root.fail("loss",
+                "pretrain: dit decodes no frames, and loss.latent weights its flow matching loss: "
+                "set pixel, gradient, frame_difference, lpips, dists, adversarial and warp to off");
+    }
+    if (part_ != Pretraining::dit) read(root, "latent_noise", latent_noise_, 0, 10);
+    if (part_ == Pretraining::autoencoder) refuse_muon(root, config);
+  }
+
+  void read_start(const config::ConfigNode& /*root*/, TrainConfig& config) override {
+    if (!start_has_adapter(config)) return;
+    model::refuse_adapter(catalogue::folder_at(config.start), "pretraining");
+  }
+
+  void explain_missing_start(const TrainConfig& config, MissingFile& start) const override {
+    start.command = "oasis-convert init --size mini " + as_typed(config.start.string());
+  }
+
+  ModelInTraining make_model(const TrainConfig& config, c10::Device device,
+                             const Extensions& /*extensions*/) const override {
+    const model::LoadOptions options{device, precision_from(config.precision, device)};
+    return with_plain_passes(load_part(catalogue::model_at(config.start), options), config);
+  }
+
+  // The result cannot upscale yet.
+  void explain_use(const TrainConfig& /*config*/, const std::string& /*model*/) const override {}
+
+ private:
+  std::unique_ptr<TrainableModel> load_part(const model::ModelFolder& folder,
+                                            const model::LoadOptions& options) const {
+    if (part_ == Pretraining::dit) return std::make_unique<PretrainedDit>(folder, options);
+    const auto decoder = model::read_model_description(folder).decoder;
+    if (!decoder->is_pretrainable()) {
+      throw Error(ExitCode::usage,
+                  fmt::format("{}: pretrain cannot train a {} decoder; create a base "
+                              "with oasis-convert init --size mini",
+                              folder.path.string(), decoder->kind()));
+    }
+    if (part_ == Pretraining::decoder) {
+      return std::make_unique<PretrainedDecoder>(folder, options, latent_noise_);
+    }
+    return std::make_unique<PretrainedAutoencoder>(folder, options, latent_noise_);
+  }
+
+  Pretraining part_;
+  /// The standard deviation of the noise on the latents that the decoder reads.
+  double latent_noise_ = part_ == Pretraining::decoder ? 0.25 : 0.03;
+};
+
 }  // namespace
 
-std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
-                                                     const model::ModelFolder& folder,
-                                                     const model::LoadOptions& options,
-                                                     std::optional<double> latent_noise) {
-  if (part == Pretraining::dit) return std::make_unique<PretrainedDit>(folder, options);
-  const auto decoder = model::read_model_description(folder).decoder;
-  if (!decoder->is_pretrainable()) {
-    throw Error(ExitCode::usage,
-                fmt::format("{}: pretrain cannot train a {} decoder; create a base "
-                            "with oasis-convert init --size mini",
-                            folder.path.string(), decoder->kind()));
-  }
-  if (part == Pretraining::decoder) {
-    return std::make_unique<PretrainedDecoder>(folder, options, latent_noise.value_or(0.25));
-  }
-  return std::make_unique<PretrainedAutoencoder>(folder, options, latent_noise.value_or(0.03));
+std::shared_ptr<RunKind> pretraining_run(Pretraining part) {
+  return std::make_shared<PretrainingRun>(part);
 }
 
 }  // namespace oasis::train

@@ -1,11 +1,10 @@
-#include "train/distiller.h"
-
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
 #include "oasis/core/error.h"
 #include "small_run.h"
+#include "support/error_of.h"
 #include "support/folder_test.h"
 #include "train/loop/training_loop.h"
 
@@ -21,7 +20,7 @@ class Distilling : public test::FolderTest {
     model::initialise_model_folder(folder_ / "student", testing::smallest_model(), 4);
   }
 
-  TrainConfig config(double share) const {
+  TrainConfig config(double share, const std::string& teacher = "teacher") const {
     TrainConfig config = testing::small_run(folder_, "run", 20);
     config.start = folder_ / "student";
     config.parts = TrainedParts::decoder;
@@ -29,28 +28,31 @@ class Distilling : public test::FolderTest {
     config.loss.gradient = 0.2;
     config.optimizer.rate.base = 5e-3;
     config.optimizer.ema_decay.reset();
-    config.distil = DistilConfig{folder_ / "teacher", share};
+    config.kind = testing::kind_with(
+        folder_, {"start=" + config.start.string(), "head_map=all_global", "train.parts=decoder",
+                  "loss.latent=off", "distil.teacher=" + (folder_ / teacher).string(),
+                  "distil.share=" + std::to_string(share)});
     return config;
   }
 
+  static StepPrediction predict(const TrainConfig& run, const data::TrainingSample& sample) {
+    return run.kind->make_model(run, kCpu, {})
+        .pass({sample.lq.unsqueeze(0), sample.hq.unsqueeze(0)});
+  }
+
   /// Of the decoder of `folder` on a clip that is not trained on.
-  static double loss_of(const std::filesystem::path& folder, const TrainConfig& run) {
-    const torch::NoGradGuard no_grad;
-    TrainableOasis model(folder, TrainedParts::decoder, false, kCpu, at::kFloat);
-    const Distiller distiller(*run.distil, model.about(), kCpu, at::kFloat);
-    const auto sample = testing::small_waves()->sample(1000);
-    const MicroBatch batch{sample.lq.unsqueeze(0), sample.hq.unsqueeze(0)};
+  static double loss_of(const std::filesystem::path& folder, TrainConfig run) {
+    run.start = folder;
     const TrainingLoss loss(run.loss, kCpu, at::kFloat);
-    return loss.forward(distiller.predict(model, batch)).first.item<double>();
+    return loss.forward(predict(run, testing::small_waves()->sample(1000))).first.item<double>();
   }
 };
 
 TEST_F(Distilling, TeachesTheTeachersLatentsAndFrames) {
   const model::ModelDescription about = testing::smallest_with_vae();
-  const Distiller distiller({folder_ / "teacher", 0.5}, testing::smallest_model(), kCpu,
-                            at::kFloat);
+  const StepPrediction pass = predict(config(0.5), testing::WavesSource().sample(2));
+  const at::Tensor &latent = pass.output.latent, &frames = pass.targets.back().frames;
   const at::Tensor hq = testing::WavesSource().sample(2).hq.unsqueeze(0);
-  const auto [latent, frames] = distiller.teach(hq);
   const model::WanVaeEncoder encoder(about.vae, at::TensorOptions().dtype(at::kFloat));
   checkpoint::load_strictly(
       encoder.parameters(),
@@ -65,14 +67,10 @@ TEST_F(Distilling, TeachesTheTeachersLatentsAndFrames) {
 }
 
 TEST_F(Distilling, TheShareWeighsTeacherAgainstGroundTruth) {
-  TrainableOasis student(folder_ / "student", TrainedParts::decoder, false, kCpu, at::kFloat);
   const TrainingLoss terms(config(0).loss, kCpu, at::kFloat);
   const auto sample = testing::WavesSource().sample(2);
-  const at::Tensor lq = sample.lq.unsqueeze(0);
-  const at::Tensor hq = sample.hq.unsqueeze(0);
   const auto value = [&](double share, std::size_t parts) {
-    const Distiller distiller({folder_ / "teacher", share}, student.about(), kCpu, at::kFloat);
-    const auto [total, each] = terms.forward(distiller.predict(student, {lq, hq}));
+    const auto [total, each] = terms.forward(predict(config(share), sample));
     EXPECT_EQ(each.size(), parts);
     EXPECT_EQ(each.back().first, share > 0 ? "teacher_gradient" : "gradient");
     EXPECT_TRUE(total.requires_grad());
@@ -106,14 +104,21 @@ TEST_F(Distilling, TheLossFallsAndOnlyTheDecoderChanges) {
 }
 
 TEST_F(Distilling, RefusesATeacherOfOtherLatentsOrWithoutAWanDecoder) {
-  model::ModelDescription other = testing::smallest_model();
-  other.vae = model::WanVaeConfig::wan21();
-  EXPECT_THROW(Distiller({folder_ / "teacher", 0.5}, other, kCpu, at::kFloat), Error);
+  model::ModelDescription other = testing::smallest_with_vae();
+  other.vae.latents_mean.assign(other.vae.z_dim, 1);
+  other.vae.latents_std.assign(other.vae.z_dim, 1);
+  model::initialise_model_folder(folder_ / "other", other, 3);
+  const auto error_for = [](const TrainConfig& run) {
+    return test::error_of([&] { run.kind->make_model(run, kCpu, {}); });
+  };
+  TrainConfig run = config(0.5);
+  run.start = folder_ / "other";
+  EXPECT_THAT(error_for(run), ::testing::HasSubstr("different latent space"));
   // A folder of a light decoder that also has an encoder, as conversion with --taehv makes it.
   model::ModelDescription light = testing::smallest_model();
   light.vae.dim = 4;
   model::initialise_model_folder(folder_ / "light", light, 3);
-  EXPECT_THROW(Distiller({folder_ / "light", 0.5}, light, kCpu, at::kFloat), Error);
+  EXPECT_THAT(error_for(config(0.5, "light")), ::testing::HasSubstr("not a Wan decoder"));
 }
 
 }  // namespace
