@@ -69,6 +69,33 @@ bool decode_value(const YamlValue& value, std::vector<T>& result) {
   return value.kind == YamlKind::list;
 }
 
+std::string scalar_as_json(const YamlValue& value) {
+  if (!value.plain) return quoted_yaml(value.text);
+  // yaml-cpp would also take y and n for booleans.
+  if (bool flag = false; value.text.size() > 1 && decode_value(value, flag)) {
+    return fmt::to_string(flag);
+  }
+  if (std::int64_t whole = 0; decode_value<std::int64_t>(value, whole)) {
+    return fmt::to_string(whole);
+  }
+  double number = 0;
+  if (!decode_value(value, number)) return quoted_yaml(value.text);
+  if (std::isfinite(number)) return fmt::format("{:.16e}", number);
+  return std::isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
+}
+
+std::string as_json(const YamlValue& value) {
+  if (value.kind == YamlKind::null) return "null";
+  if (value.kind == YamlKind::scalar) return scalar_as_json(value);
+  std::vector<std::string> parts;
+  for (const YamlPointer& item : value.items) parts.push_back(as_json(*item));
+  if (value.kind == YamlKind::list) return fmt::format("[{}]", fmt::join(parts, ","));
+  for (const YamlEntry& entry : value.mapping.entries()) {
+    parts.push_back(quoted_yaml(entry.key) + ":" + as_json(*entry.value));
+  }
+  return fmt::format("{{{}}}", fmt::join(parts, ","));
+}
+
 /// What `base: name` means in `file`: another file relative to it, or else a bundled one.
 std::filesystem::path find_base(const std::filesystem::path& file,
                                 const std::filesystem::path& name,
@@ -143,6 +170,8 @@ void ConfigNode::remove_if_off(const std::string& key) const {
 std::string ConfigNode::dump() const { return dump_yaml(*state_->node); }
 
 std::string ConfigNode::one_line() const { return one_line_yaml(*state_->node); }
+
+std::string ConfigNode::json() const { return as_json(*state_->node); }
 
 std::map<std::string, std::string> ConfigNode::flattened() const {
   std::map<std::string, std::string> values;

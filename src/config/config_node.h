@@ -96,6 +96,9 @@ class ConfigNode {
   /// This mapping as YAML text.
   std::string dump() const;
   std::string one_line() const;
+  /// This mapping as JSON, with `Infinity` and `NaN` as Python reads them. An unquoted scalar
+  /// becomes a boolean or a number if it spells one.
+  std::string json() const;
 
   /// Every value that is no mapping, as one line of YAML, by its dotted key: "loss.warp".
   std::map<std::string, std::string> flattened() const;

@@ -47,6 +47,13 @@ class SettingsSection final : public Reader {
     for (const auto& [path, node] : opened_) node.reject_unknown();
   }
 
+  /// Returns the whole named section as JSON. All its keys then count as read.
+  std::string read_as_json() const {
+    if (!opened_.contains(name_)) return "{}";
+    opened_.at(name_).keys();
+    return opened_.at(name_).json();
+  }
+
   /// Returns all values that were read, fallbacks included, as a YAML mapping on one line.
   std::string values_read() const {
     YamlValue all{.kind = YamlKind::mapping};

@@ -19,7 +19,7 @@ YamlPointer inherit(const YamlValue& own, const YamlValue& base);
 /// errors about the added entries cite the `--set` as their source.
 void apply_override(YamlValue& root, const std::string& assignment);
 
-/// Returns `text` as a quoted YAML scalar, which is read back unchanged.
+/// Returns `text` as a quoted YAML scalar, which is read back unchanged. It is valid JSON too.
 std::string quoted_yaml(const std::string& text);
 
 /// If `origin` is a `--set` that begins with `key`, returns advice on how to quote its value.

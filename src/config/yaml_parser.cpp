@@ -42,6 +42,7 @@ class YamlBuilder final : public YAML::EventHandler {
     count(size, 0, origin);
     const YamlPointer value = make(YamlKind::scalar, origin, tag);
     value->text = text;
+    value->plain = tag != "!" && tag != "tag:yaml.org,2002:str";
     attach({value, size, 0}, anchor, origin);
   }
 

@@ -54,6 +54,7 @@ struct YamlValue {
   YamlMapping mapping = {};
   std::string tag = {};  ///< The explicit YAML tag; empty if there is none.
   bool flow = false;     ///< True for flow style: `[a, b]` or `{a: b}`.
+  bool plain = true;     ///< False for a scalar that is quoted, a block, or tagged `!!str`.
 };
 
 /// Parses the first document of `text` in linear time. `start` is the origin that errors cite: its

@@ -55,6 +55,9 @@ volatile std::sig_atomic_t save_request = 0;
 
 void remember_save(int) { save_request = 1; }
 
+std::atomic<int> graceful_stops{0};
+std::atomic<int> deferring_scopes{0};  // `InterruptScope`s that were opened during a `GracefulStop`
+
 struct sigaction host_action {};  // what an `InterruptScope` has replaced
 
 void pass_on_to_host(int signal, siginfo_t* details, void* context) {
@@ -68,7 +71,15 @@ void pass_on_to_host(int signal, siginfo_t* details, void* context) {
 
 }  // namespace
 
-InterruptScope::InterruptScope() {
+GracefulStop::GracefulStop() { ++graceful_stops; }
+GracefulStop::~GracefulStop() { --graceful_stops; }
+bool GracefulStop::exists() { return graceful_stops > 0; }
+
+InterruptScope::InterruptScope() : defers_(GracefulStop::exists()) {
+  if (defers_) {
+    ++deferring_scopes;
+    return;
+  }
   struct sigaction action {};
   if (::syscall(SYS_gettid) != ::getpid() || ::sigaction(SIGINT, nullptr, &action) != 0) return;
   const bool handled = action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN;
@@ -80,6 +91,7 @@ InterruptScope::InterruptScope() {
 }
 
 InterruptScope::~InterruptScope() {
+  if (defers_) --deferring_scopes;
   if (!installed_) return;
   ::sigaction(SIGINT, &host_action, nullptr);
   arrived = 0;
@@ -128,7 +140,7 @@ void survive_failed_writes() {
 int pending_signal() { return arrived.load(); }
 
 void throw_if_interrupted() {
-  const int signal = pending_signal();
+  const int signal = deferring_scopes > 0 ? 0 : pending_signal();
   if (signal == SIGINT) throw Error(ExitCode::interrupted, "interrupted");
   if (signal == SIGTERM) throw Error(ExitCode::terminated, "terminated");
 }

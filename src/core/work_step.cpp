@@ -3,6 +3,7 @@
 #include <atomic>
 
 #include "core/interrupt.h"
+#include "core/interrupt_scope.h"
 #include "core/uncounted_work.h"
 
 namespace oasis {
@@ -19,7 +20,7 @@ UncountedWork::~UncountedWork() { --uncounted_scopes; }
 
 void work_step() {
   if (uncounted_scopes == 0) steps_done.fetch_add(1, std::memory_order_relaxed);
-  if (may_leave.load(std::memory_order_relaxed)) throw_if_interrupted();
+  if (may_leave.load(std::memory_order_relaxed) && !GracefulStop::exists()) throw_if_interrupted();
 }
 
 std::int64_t work_steps() { return steps_done.load(std::memory_order_relaxed); }

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <exception>
 #include <map>
 #include <mutex>
 #include <opencv2/core.hpp>
@@ -121,9 +122,9 @@ void with_operator_name(const std::string& name, const std::function<void()>& wo
   const auto* of_torch = dynamic_cast<const c10::Error*>(&error);
   // With `unreadable_input`, the loader would blame the clip and skip it.
   const bool keeps_code = of_oasis != nullptr && of_oasis->code() != ExitCode::unreadable_input;
-  throw Error(keeps_code ? of_oasis->code() : ExitCode::failed,
-              fmt::format("operator '{}': {}", name,
-                          of_torch != nullptr ? of_torch->what_without_backtrace() : error.what()));
+  const char* reason = of_torch != nullptr ? of_torch->what_without_backtrace() : error.what();
+  std::throw_with_nested(Error(keeps_code ? of_oasis->code() : ExitCode::failed,
+                               fmt::format("operator '{}': {}", name, reason)));
 }
 
 Frames run_registered(const RegisteredPlan& plan, const Frames& frames, const RandomSource& source,

@@ -21,7 +21,8 @@ OperatorFactory find_operator(const std::string& name);
 /// The names of the built-in operators, and then those of the registered ones.
 std::vector<std::string> known_operators();
 
-/// Calls `work`, and puts the operator's name in front of any error.
+/// Calls `work`, and puts the operator's name in front of any error. The original exception is
+/// nested in the new one.
 void with_operator_name(const std::string& name, const std::function<void()>& work);
 
 /// Applies the operator that is number `instance` of the pipeline, and checks its result. Both

@@ -69,14 +69,7 @@ std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions, 
     throw Error(ExitCode::usage,
                 "Extensions::model must return a model that lists its parameters in trained_");
   }
-  std::set<std::string> names;
-  for (const auto& [name, buffer] : model->stored_buffers()) {
-    if (buffer.defined() && !buffer.requires_grad() && names.insert(name).second) continue;
-    throw Error(ExitCode::usage,
-                fmt::format("buffer '{}' must be a defined tensor that requires no gradient, and "
-                            "be listed once",
-                            name));
-  }
+  checked_buffers(model->stored_buffers());
   model->set_training_mode(false);
   return model;
 }
@@ -143,6 +136,18 @@ nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device dev
     }
   }
   return parameters;
+}
+
+nn::NamedTensors checked_buffers(nn::NamedTensors buffers) {
+  std::set<std::string> names;
+  for (const auto& [name, buffer] : buffers) {
+    if (buffer.defined() && !buffer.requires_grad() && names.insert(name).second) continue;
+    throw Error(ExitCode::usage,
+                fmt::format("buffer '{}' must be a defined tensor that requires no gradient, and "
+                            "be listed once",
+                            name));
+  }
+  return buffers;
 }
 
 }  // namespace oasis::train

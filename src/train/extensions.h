@@ -36,4 +36,8 @@ std::shared_ptr<const data::SampleSource> checked_source(
 /// or if a tensor is not a leaf on `device` that requires a gradient.
 nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device device);
 
+/// Returns `buffers` unchanged. Throws `oasis::Error` (usage) if a name occurs twice, or if a
+/// tensor is undefined or requires a gradient.
+nn::NamedTensors checked_buffers(nn::NamedTensors buffers);
+
 }  // namespace oasis::train

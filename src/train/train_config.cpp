@@ -182,7 +182,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   apply_scale(root, config);
   root.has("custom");  // The section is a known key even where it is ignored.
   root.reject_unknown();
-  if (reads_custom) config.needs = configure_extensions(root, supplied);
+  if (reads_custom) config.needs = configure_extensions(root, supplied, config.seed);
   if (config.needs_encoder() && fs::exists(config.start) && !has_wan_encoder(config.start)) {
     missing.push_back(!start.known
                           ? missing_start(config)

@@ -232,7 +232,8 @@ struct TrainConfig : ModelRecipe {
 /// What a configuration is read for.
 enum class ConfigUse {
   training,
-  data,  ///< making samples: the videos must be there, models and weights need not
+  data,    ///< making samples: the videos must be there, models and weights need not
+  launch,  ///< starting the ranks: as for training, but none of the program's own code is run
 };
 
 /// `name` if it exists, else the bundled configuration of that name, if there is one.

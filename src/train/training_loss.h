@@ -38,6 +38,8 @@ class TrainingLoss {
   /// a few frames at a time, instead of being kept. Off at first.
   void set_recompute(bool on) { recompute_ = on; }
 
+  const LossTerms& custom_terms() const { return custom_; }
+
   /// Returns the names of the values that custom terms have given since the last call.
   std::set<std::string> take_custom_names() { return std::exchange(custom_names_, {}); }
 

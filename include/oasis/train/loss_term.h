@@ -70,7 +70,7 @@ class LossTerm {
 
   /// Computes the term's loss values for one micro-batch. Within a step, all ranks must return the
   /// same `LossValue::name`s. For a resumed run to be exact, the values may depend only on
-  /// `inputs`, `trained()` and LibTorch's default random generator.
+  /// `inputs`, `trained()`, `buffers()` and LibTorch's default random generator.
   virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
 
   /// Returns this loss's own trainable parameters, such as a discriminator's: uniquely named leaf
@@ -83,6 +83,21 @@ class LossTerm {
   /// sets `optimizer.critic_lr` or `optimizer.critic_updates`, the second stage clips only the
   /// model's gradients.
   virtual nn::NamedTensors trained() const { return {}; }
+
+  /// Returns the tensors that `forward` changes without the optimizer, such as the statistics of
+  /// batch normalisation or the vectors of spectral normalisation. They need unique names, keep
+  /// their shapes and dtypes, and require no gradients. The trainer saves and restores them with
+  /// `trained()`. After each step every rank gets rank 0's values, and a skipped step restores the
+  /// earlier ones.
+  virtual nn::NamedTensors buffers() const { return {}; }
+
+  /// Returns weights that never change, and that are not saved. Before the first step, the trainer
+  /// copies them from rank 0 to the other ranks, as it does `trained()` and `buffers()`.
+  virtual nn::NamedTensors frozen() const { return {}; }
+
+  /// Called once on every rank, after the first step of this process that updates the model. An
+  /// exception ends the run before that step is saved.
+  virtual void after_first_update() const {}
 };
 
 using LossTerms = std::vector<std::shared_ptr<const LossTerm>>;

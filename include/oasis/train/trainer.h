@@ -46,7 +46,8 @@ struct StepInfo {
 ///
 /// With a custom model or losses, random initialisation and dropout do not depend on the rank or on
 /// resuming, because the trainer seeds LibTorch's default generator. It uses the run's `seed`
-/// before calling `model` or `losses`, and `seed` and the sample's number before each micro-batch.
+/// before calling `configure`, `model` or `losses`, and `seed` and the sample's number before each
+/// micro-batch.
 ///
 /// If the configuration has a section `evaluation`, rank 0 upscales whole test clips between steps,
 /// in chunks and tiles as inference does. It uses the very model or adapter instance being trained,

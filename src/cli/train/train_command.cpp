@@ -1,3 +1,5 @@
+#include "cli/train/train_command.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -399,6 +401,8 @@ int download_weights(const TrainOptions& options, const train::Extensions& exten
   return static_cast<int>(eval::prepare_iqa_metrics(evaluation));
 }
 
+}  // namespace
+
 int run_train(int argc, char** argv, const train::Extensions& extensions) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
@@ -422,10 +426,13 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                 "this program has its own samples: omit --check-data, --preview and --degrade-to");
   }
   if (!makes_data) convert_wan_start(*options, extensions);
-  train::TrainConfig config =
-      train::load_train_config(options->config, options->overrides,
-                               makes_data ? train::ConfigUse::data : train::ConfigUse::training,
-                               train::supplied_by(extensions));
+  const bool launches = options->processes > 1 && !options->plan && !options->check_start &&
+                        !train::is_launched_rank();
+  const auto use = makes_data ? train::ConfigUse::data
+                   : launches ? train::ConfigUse::launch
+                              : train::ConfigUse::training;
+  train::TrainConfig config = train::load_train_config(options->config, options->overrides, use,
+                                                       train::supplied_by(extensions));
   check_report(options->json, config);
   if (options->plan) {
     train::keep_stored_checkpoints(config, options->overrides, /*reports=*/true);
@@ -435,7 +442,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     return 0;
   }
   const train::Placement placement = train::find_placement(train::process_environment);
-  if (options->processes > 1 && !options->check_start && !train::is_launched_rank()) {
+  if (launches) {
     if (placement.world > 1) {
       throw Error(ExitCode::usage,
                   fmt::format("this process was started by {}: omit --processes and --gpus",
@@ -476,11 +483,8 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   return train_as_rank(*options, config, placement, extensions);
 }
 
-}  // namespace
-
 int train_main(int argc, char** argv, const train::Extensions& extensions) {
-  return run_program([&] { return run_train(argc, argv, extensions); },
-                     "choose a smaller batch.micro, data.frames, data.width or data.height");
+  return run_program([&] { return run_train(argc, argv, extensions); }, kTrainMemoryHint);
 }
 
 }  // namespace oasis::cli

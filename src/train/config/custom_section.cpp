@@ -1,3 +1,7 @@
+#include <ATen/Context.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "config/settings_section.h"
@@ -9,8 +13,11 @@ namespace oasis::train {
 using config::ConfigNode;
 using CustomSection = config::SettingsSection<CustomSettings>;
 
-ExtensionNeeds configure_extensions(const ConfigNode& root, const Supplied& supplied) {
+ExtensionNeeds configure_extensions(const ConfigNode& root, const Supplied& supplied,
+                                    std::uint64_t seed) {
   const CustomSection section(root, "custom");
+  // The seed of `make_custom_losses`, since the losses may already be built here, to measure them.
+  if (supplied.configure) at::manual_seed(seed + 1);
   const ExtensionNeeds needs = supplied.configure ? supplied.configure(section) : ExtensionNeeds();
   section.reject_unknown();
   if (std::min({needs.trained_parameters, needs.frozen_bytes, needs.activation_bytes,

@@ -52,7 +52,8 @@ std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, 
 
 /// Calls the user's `Extensions::configure` with the `custom:` section, and returns the needs that
 /// it declares. Throws if the section has a key that the callback did not read.
-ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied);
+ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied,
+                                    std::uint64_t seed);
 
 /// Calls `configure` with the `custom:` section that a trained model has stored. Keys that the
 /// callback does not read are allowed here, since some matter only for training.

@@ -204,7 +204,8 @@ int RankGroup::run(const std::function<int()>& work) {
     throw Error(ExitCode::failed, fmt::format("rank {}: {}", placement_.rank, text));
   } catch (const Error& error) {
     watch_->tell_failure(error.code(), error.what());
-    throw Error(error.code(), fmt::format("rank {}: {}", placement_.rank, error.what()));
+    std::throw_with_nested(
+        Error(error.code(), fmt::format("rank {}: {}", placement_.rank, error.what())));
   } catch (const std::exception& error) {
     watch_->tell_failure(ExitCode::failed, first_line(error.what()));
     throw;

@@ -45,7 +45,8 @@ void LossTermCheck::warn() const {
     if (weights.empty()) continue;
     log::warn(
         "loss term '{}' uses tensors that require gradients, but are neither trained nor saved "
-        "({}). List them in LossTerm::trained, or freeze them with requires_grad_(false)",
+        "({}). List them in LossTerm::trained (in Python, make them part of a Critic), or freeze "
+        "them with requires_grad_(false)",
         name, count_by_shape(weights));
   }
 }

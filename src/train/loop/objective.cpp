@@ -11,6 +11,7 @@
 #include "oasis/core/error.h"
 #include "train/extensions.h"
 #include "train/kinds/run_kind.h"
+#include "train/loop/buffer_snapshot.h"
 #include "train/loop/unregistered_tensors.h"
 #include "train/sample_draws.h"
 
@@ -92,6 +93,24 @@ AdamW::Parameters Objective::parameters() const {
   return checked_parameters(std::move(all), device_);
 }
 
+nn::NamedTensors Objective::loss_buffers() const {
+  nn::NamedTensors all;
+  for (const auto& term : loss_.custom_terms()) {
+    for (const auto& buffer : term->buffers()) all.push_back(buffer);
+  }
+  return checked_buffers(std::move(all));
+}
+
+void Objective::share_losses(Comm& comm) const {
+  if (comm.world() == 1) return;
+  for (const auto& term : loss_.custom_terms()) {
+    for (const nn::NamedTensors& tensors : {term->trained(), term->buffers(), term->frozen()}) {
+      // One tensor at a time, since a copy of a whole teacher may not fit on the device.
+      for (const auto& tensor : tensors) BufferSnapshot({tensor}, device_).broadcast(comm);
+    }
+  }
+}
+
 MicroBatch Objective::make_batch(const std::vector<data::TrainingSample>& samples,
                                  std::int64_t step) const {
   MicroBatch batch = collate(samples, config_, device_);
@@ -138,8 +157,10 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
 }
 
 void Objective::end_model_step() {
+  if (std::exchange(has_updated_model_, true)) return;
   if (term_check_) term_check_->warn();
   term_check_.reset();
+  for (const auto& term : loss_.custom_terms()) term->after_first_update();
 }
 
 }  // namespace oasis::train

@@ -38,6 +38,11 @@ class Objective {
   }
   /// The trained parameters: the model's, then those of the losses.
   AdamW::Parameters parameters() const;
+  /// Asks the custom losses for their buffers, which they may have replaced since the last call.
+  nn::NamedTensors loss_buffers() const;
+  /// Gives the custom losses of every rank the weights and buffers of rank 0. All ranks must call
+  /// this.
+  void share_losses(Comm& comm) const;
 
   /// Runs the forward and backward pass of one micro-batch, which is `fraction` of this rank's
   /// batch. Adds its losses and its PSNR gain over bicubic to `values`. If no loss decodes frames,
@@ -47,7 +52,7 @@ class Objective {
   /// Returns the names of the custom loss values that have been computed since the last call.
   std::set<std::string> take_custom_names() { return loss_.take_custom_names(); }
   /// Call this after each step that updates the model. The first call logs the warnings of
-  /// `LossTermCheck` about the user's loss terms.
+  /// `LossTermCheck` about the user's loss terms, and calls their `after_first_update`.
   void end_model_step();
 
  private:
@@ -64,6 +69,7 @@ class Objective {
   /// True until the first training pass has checked that the model's output depends on no tensor
   /// that requires a gradient but is not a registered parameter.
   bool checks_graph_;
+  bool has_updated_model_ = false;
   /// Checks the user's loss terms in the first step that updates the model, and is empty
   /// afterwards.
   std::optional<LossTermCheck> term_check_;

@@ -19,6 +19,12 @@
 #include "train/sharpness.h"
 
 namespace oasis::train {
+namespace {
+
+/// The name prefix of the losses' buffers in rank 0's shard of a checkpoint.
+constexpr const char* kLossBufferPrefix = "loss_buffer.";
+
+}  // namespace
 
 TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                      c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions)
@@ -43,6 +49,7 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
 }
 
 AdamW TrainStep::make_optimizer() {
+  objective_.share_losses(*comm_);  // The optimizer copies the parameters.
   const AdamWOptions& options = config_.optimizer;
   auto rules =
       assign_update_rules(parameters_, options, parameters_.size() - model().trained().size());
@@ -55,6 +62,7 @@ AdamW TrainStep::make_optimizer() {
 
 nn::NamedTensors TrainStep::find_changing_buffers() const {
   nn::NamedTensors buffers = model().stored_buffers();
+  for (const auto& buffer : loss_buffers()) buffers.push_back(buffer);
   if (config_.adapter.empty()) return buffers;
   for (const auto& frozen : model().frozen()) {
     std::erase_if(buffers, [&](const auto& item) { return item.second.is_same(frozen.second); });
@@ -87,14 +95,21 @@ checkpoint::StateDict TrainStep::shard() const {
   for (const auto& [name, buffer] : model().stored_buffers()) {
     state[kBufferPrefix + name] = buffer.detach().contiguous();
   }
+  for (const auto& [name, buffer] : loss_buffers()) {
+    state[kLossBufferPrefix + name] = buffer.contiguous();
+  }
   return state;
 }
 
 void TrainStep::restore(const TrainingState& saved) {
   optimizer_.restore(saved.shards, saved.step);
-  checkpoint::load_buffers(model().stored_buffers(),
-                           checkpoint::below_prefix(saved.shards.front(), kBufferPrefix),
-                           config_.output / "checkpoints" / checkpoint_name(saved.step));
+  const auto load = [&](const nn::NamedTensors& buffers, const char* prefix) {
+    checkpoint::load_buffers(buffers, checkpoint::below_prefix(saved.shards.front(), prefix),
+                             config_.output / "checkpoints" / checkpoint_name(saved.step));
+  };
+  load(model().stored_buffers(), kBufferPrefix);
+  // A run may resume without a loss that it had, and so without that loss's buffers.
+  if (const auto buffers = loss_buffers(); !buffers.empty()) load(buffers, kLossBufferPrefix);
 }
 
 void TrainStep::use_result_weights() {
@@ -134,6 +149,7 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
   // A rank that failed to load a sample must still join the gradient all-reduce, since the other
   // ranks are waiting for it.
   at::Tensor mean = gradients_.finish();
+  changing_buffers_ = find_changing_buffers();  // A loss may have replaced a buffer's tensor.
   const BufferSnapshot updated(changing_buffers_, device_);
   before.restore();
   share_data_failure(*comm_, failure);

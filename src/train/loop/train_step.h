@@ -37,12 +37,13 @@ class TrainStep {
   c10::Device device() const { return device_; }
   AdamW& optimizer() { return optimizer_; }
   CompositionCheck& composition() { return composition_; }
+  nn::NamedTensors loss_buffers() const { return objective_.loss_buffers(); }
   ResultCheck& result_check() { return objective_.result_check(); }
   /// The peak memory of the device so far, or on the CPU that of the process, in bytes.
   std::int64_t peak_memory() const;
 
   /// Returns this rank's part of a checkpoint: its shard of the optimizer state, and on rank 0 also
-  /// the model's buffers.
+  /// the buffers of the model and the losses.
   checkpoint::StateDict shard() const;
   void restore(const TrainingState& saved);
 
@@ -72,15 +73,15 @@ class TrainStep {
  private:
   struct Passes {
     at::Tensor gradient;     ///< the mean over all samples of all ranks
-    BufferSnapshot buffers;  ///< the model's buffers after this rank's forward passes
+    BufferSnapshot buffers;  ///< the buffers after this rank's forward passes
   };
 
   AdamW make_optimizer();
-  /// Returns the model's buffers that a step can change. An adapter's frozen parameters are stored
-  /// as buffers too, but are left out here.
+  /// Returns the buffers of the model and the losses that a step can change. An adapter's frozen
+  /// parameters are stored as buffers too, but are left out here.
   nn::NamedTensors find_changing_buffers() const;
   /// Runs the forward and backward passes of all micro-batches in training mode. Afterwards the
-  /// model is back in evaluation mode, and its buffers have their earlier values.
+  /// model is back in evaluation mode, and all buffers have their earlier values.
   Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 

@@ -51,6 +51,9 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     master.insert(of_losses.extract(parameter.first));
     ema.insert(ema_of_losses.extract(parameter.first));
   }
+  if (!of_losses.empty()) {
+    for (const auto& buffer : training.loss_buffers()) of_losses.insert(buffer);
+  }
   const auto write = [&] {
     if (comm.rank() != 0) return;
     const TrainableModel& trained = training.model();
