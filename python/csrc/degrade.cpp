@@ -7,6 +7,7 @@
 
 #include "arguments.h"
 #include "call_scope.h"
+#include "callbacks.h"
 #include "config/degradation_file.h"
 #include "degrade/read_options.h"
 #include "oasis/core/error.h"
@@ -38,7 +39,8 @@ at::Tensor degrade_clip(const at::Tensor& hq, const std::string& name, std::int6
                     "hq must have a height and width that are multiples of ", scale, ", but has ",
                     hq.sizes());
   const at::Tensor clip = unit_range_on_cpu(hq).transpose(0, 1) * 2.0 - 1.0;
-  const at::Tensor lq = pipeline.apply(clip, {static_cast<std::uint64_t>(seed)}).lq;
+  const degrade::SampleKey key{static_cast<std::uint64_t>(seed)};
+  const at::Tensor lq = with_python_errors([&] { return pipeline.apply(clip, key).lq; });
   return converted_like(((lq.transpose(0, 1) + 1.0) * 127.5).round() / 255.0, hq);
 }
 

@@ -1,4 +1,4 @@
-"""OASIS for PyTorch: routed attention, degradations, metrics and video super-resolution models.
+"""OASIS for PyTorch: routed attention, degradations, metrics, video super-resolution models and their trainer.
 
 The implementation is the C++ library of the OASIS programs. See docs/python.md.
 """
@@ -7,8 +7,31 @@ from . import diffusers, metrics
 from ._attention import attention
 from ._degrade import degrade
 from ._library import VERSION
+from ._losses import Critic, LossInputs, images
 from ._network import Network, load
+from ._operators import Choice, Draws, Range, register_operator
+from ._training import StepInfo, TrainingResult, train, train_main
 from ._upscale import Upscaler, upscale
 
 __version__ = VERSION
-__all__ = ["Network", "Upscaler", "attention", "degrade", "diffusers", "load", "metrics", "upscale"]
+__all__ = [
+    "Choice",
+    "Critic",
+    "Draws",
+    "LossInputs",
+    "Network",
+    "Range",
+    "StepInfo",
+    "TrainingResult",
+    "Upscaler",
+    "attention",
+    "degrade",
+    "diffusers",
+    "images",
+    "load",
+    "metrics",
+    "register_operator",
+    "train",
+    "train_main",
+    "upscale",
+]

@@ -16,7 +16,8 @@ def degrade(hq: Tensor, pipeline: StrPath = "stage2", *, seed: int) -> Tensor:
     Args:
         hq: RGB frames `[frames, 3, H, W]`, uint8 or floating point in [0, 1]. H and W are multiples of the
             pipeline's scale, which is 4 for the bundled ones.
-        pipeline: `"stage1"`, `"stage2"`, `"realbasicvsr"`, `"light"`, or a YAML file.
+        pipeline: `"stage1"`, `"stage2"`, `"realbasicvsr"`, `"light"`, or a YAML file, which may use the
+            operators of `register_operator`.
         seed: Decides all random draws. Give each sample its own.
 
     Returns:

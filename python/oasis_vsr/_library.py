@@ -1,15 +1,16 @@
-"""Loads the compiled operators, `torch.ops.oasis`, and calls them."""
+"""Loads the compiled operators, `torch.ops.oasis`, calls them, and lets them call back."""
 
 import os
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 import torch
 
 from oasis_vsr_launcher import REINSTALL, check_build
 
 StrPath = str | os.PathLike[str]
+Function = TypeVar("Function", bound=Callable[..., Any])
 
 _FOLDER = Path(__file__).parent / "lib"
 
@@ -29,6 +30,18 @@ def _load() -> str:
 
 
 VERSION = _load()
+_CALLBACKS = torch.library.Library("oasis_python", "FRAGMENT")  # type: ignore[no-untyped-call]
+
+
+def callback(schema: str) -> Callable[[Function], Function]:
+    """Returns a decorator that lets C++ call a function (csrc/callbacks.h), by the name and types in `schema`."""
+
+    def register(function: Function) -> Function:
+        name = _CALLBACKS.define(schema)  # type: ignore[no-untyped-call]
+        _CALLBACKS.impl(name, function, "CompositeImplicitAutograd")  # type: ignore[no-untyped-call]
+        return function
+
+    return register
 
 
 def call(operator: Callable[..., Any], *arguments: object) -> Any:

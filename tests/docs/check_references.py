@@ -86,7 +86,8 @@ class References(unittest.TestCase):
         # tests/install.cmake builds and runs the example. The page shows its lines in order, with omissions.
         example = ROOT / "examples/recipe"
         for block in Page(ROOT / "docs/changing-the-recipe.md").blocks:
-            name = {"cpp": "main.cpp", "cmake": "CMakeLists.txt"}.get(block.language, block.file_name)
+            files = {"cpp": "main.cpp", "cmake": "CMakeLists.txt", "python": "../python/motion_blur.py"}
+            name = files.get(block.language, block.file_name)
             if name is None or (block.language == "yaml" and not name.startswith("motion")):
                 continue
             lines = (line.partition(" # ")[0] for line in (example / name).read_text("utf-8").splitlines())

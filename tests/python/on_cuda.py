@@ -10,8 +10,10 @@ import torch
 from torch.testing import assert_close
 
 import oasis_vsr as ov
+from small_run import example, logged, train
 from support import make_clip, run
 from test_attention import GRID, masked, operands, routed, with_gradients
+from test_losses import l1_with_own_backward
 
 GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # With two GPUs, this is not the current device.
 PIN_BEYOND_THE_LIMIT = """
@@ -62,6 +64,20 @@ def test_clips_stay_on_their_device_and_the_settings_of_torch_are_kept() -> None
         assert ov.metrics.psnr(sr.to(GPU), hq.to(GPU)) == ov.metrics.psnr(sr, hq)
     assert torch.cuda.get_per_process_memory_fraction(GPU) == pytest.approx(0.75)
     assert torch.backends.cudnn.allow_tf32
+
+
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")
+@pytest.mark.usefixtures("training_inputs")
+def test_a_python_loss_and_critic_give_the_values_of_the_cpu() -> None:
+    # On a GPU, the backward pass calls Python from the device's own thread.
+    def losses(_: object) -> dict[str, object]:
+        return {"own": l1_with_own_backward, **example("discriminator.py")["losses"]({"width": 2})}
+
+    for output, device in (("cpu", "cpu"), ("gpu", str(GPU))):
+        train(f"output={output}", "batch.global=1", device=device, losses=losses)
+    for name in ("loss/own", "loss/gan", "loss/gan_critic", "grad_norm/dit", "grad_norm/gan"):
+        assert logged(name, "gpu") == pytest.approx(logged(name, "cpu"), rel=1e-2), name
+    assert torch.cuda.current_device() == 0
 
 
 def test_a_wrong_device_is_named() -> None:

@@ -81,7 +81,7 @@ def read_safetensors(path: Path) -> dict[str, Tensor]:
     start = 8 + int.from_bytes(data[:8], "little")
     header = json.loads(data[8:start])
     header.pop("__metadata__", None)
-    dtypes = {"F32": torch.float32, "BF16": torch.bfloat16}
+    dtypes = {"F32": torch.float32, "BF16": torch.bfloat16, "I64": torch.int64}
     return {
         name: torch.frombuffer(
             bytearray(data[start + entry["data_offsets"][0] : start + entry["data_offsets"][1]]),
@@ -91,15 +91,20 @@ def read_safetensors(path: Path) -> dict[str, Tensor]:
     }
 
 
-def run_examples(*, with_diffusers: bool) -> dict[str, object]:
-    """Runs the blocks of docs/python.md in the working directory, and returns their variables."""
+def manual_blocks() -> list[Any]:
+    """Returns the code blocks of docs/python.md."""
     sys.path.append(str(ROOT / "tests/docs"))
     from manual import Page
 
+    return Page(ROOT / "docs/python.md").blocks
+
+
+def run_examples(*, with_diffusers: bool) -> dict[str, object]:
+    """Runs the blocks of docs/python.md in the working directory, and returns their variables."""
     (Path.cwd() / "runs/stage2").mkdir(parents=True)
     (Path.cwd() / "runs/stage2/model").symlink_to(ROOT / "models/oasis-tiny")
     variables: dict[str, object] = {}
-    for block in Page(ROOT / "docs/python.md").blocks:
+    for block in manual_blocks():
         if block.not_run and not (with_diffusers and "diffusers" in block.not_run):
             continue
         if block.language == "python":

@@ -1,0 +1,125 @@
+#include "python_run.h"
+
+#include <ATen/core/ivalue.h>
+#include <torch/library.h>
+
+#include <cstdint>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "call_scope.h"
+#include "callbacks.h"
+#include "config/settings_section.h"
+#include "oasis/core/error.h"
+
+namespace oasis::python {
+namespace {
+
+/// The `LossInputs::velocity` of the current run. It outlasts the call of a loss, because gradient
+/// checkpointing repeats parts of that call in the backward pass.
+train::Velocity current_velocity;
+
+at::Tensor run_velocity(const at::Tensor& latent, const at::Tensor& timesteps) {
+  TORCH_CHECK(current_velocity, "velocity cannot be called after its training run has ended");
+  const CallScope scope;
+  return current_velocity(latent, timesteps);
+}
+
+void refuse_unread_settings() {
+  const std::string problem = call_python("unread_settings")[0].toStringRef();
+  if (!problem.empty()) throw Error(ExitCode::usage, problem);
+}
+
+/// One Python function that returns a loss value. A critic has two. The first term of a run also
+/// stands for the tensors of all modules, since several losses may share a network.
+class PythonTerm final : public train::LossTerm {
+ public:
+  PythonTerm(std::int64_t index, std::string name, bool of_critic)
+      : index_(index), name_(std::move(name)), of_critic_(of_critic) {}
+
+  std::vector<train::LossValue> forward(const train::LossInputs& in) const override {
+    current_velocity = in.velocity;
+    std::vector<std::int64_t> shifts;
+    for (const auto& [down, right] : in.shifts) shifts.insert(shifts.end(), {down, right});
+    // An undefined tensor arrives as None.
+    const std::vector tensors{in.video, in.hq, in.lq, in.latent, in.target_latent, in.lq_latent};
+    const c10::IValue value =
+        call_python("compute_loss", {index_, tensors, shifts, in.step, in.updates_model})[0];
+    if (value.isNone()) return {};
+    return {{.name = name_, .value = value.toTensor(), .auxiliary = of_critic_}};
+  }
+
+  nn::NamedTensors trained() const override { return tensors("trained"); }
+  nn::NamedTensors buffers() const override { return tensors("buffers"); }
+  nn::NamedTensors frozen() const override { return tensors("frozen"); }
+
+  void after_first_update() const override {
+    if (index_ == 0) refuse_unread_settings();
+  }
+
+ private:
+  nn::NamedTensors tensors(const std::string& kind) const {
+    nn::NamedTensors all;
+    if (index_ > 0) return all;
+    for (const auto& entry : call_python("loss_tensors", {kind})[0].toGenericDict()) {
+      all.emplace_back(entry.key().toStringRef(), entry.value().toTensor());
+    }
+    return all;
+  }
+
+  std::int64_t index_;
+  std::string name_;
+  bool of_critic_;
+};
+
+void call_on_step(train::StepInfo& info) {
+  c10::Dict<std::string, double> values;
+  for (const auto& [name, value] : info.values) values.insert(name, value);
+  info.stop = call_python("on_step", {info.step, info.rank, values})[0].toBool();
+}
+
+}  // namespace
+
+PythonRun::PythonRun(bool has_losses, bool has_on_step) {
+  if (has_on_step) extensions_.on_step = call_on_step;
+  if (!has_losses) return;
+  extensions_.configure = [this](const auto& settings) { return create_losses(settings); };
+  extensions_.losses = [this](c10::Device device) { return move_losses(device); };
+}
+
+PythonRun::~PythonRun() { current_velocity = nullptr; }
+
+train::ExtensionNeeds PythonRun::create_losses(const train::CustomSettings& settings) {
+  const auto& section =
+      dynamic_cast<const config::SettingsSection<train::CustomSettings>&>(settings);
+  const auto created = call_python("create_losses", {section.read_as_json()});
+  for (const c10::IValue& term : created[0].toListRef()) {
+    const auto& fields = term.toTupleRef().elements();
+    terms_.push_back(std::make_shared<PythonTerm>(std::ssize(terms_), fields[0].toStringRef(),
+                                                  fields[1].toBool()));
+  }
+  if (terms_.empty()) refuse_unread_settings();
+  const auto needs = created[1].toGenericDict();
+  const auto need = [&needs](const char* name) { return needs.at(name).toInt(); };
+  return {.frames = need("frames") != 0,
+          .trained_parameters = need("trained_parameters"),
+          .frozen_bytes = need("frozen_bytes"),
+          .activation_bytes = need("activation_bytes"),
+          .velocity_calls = need("velocity_calls"),
+          .target_latent = need("target_latent") != 0};
+}
+
+train::LossTerms PythonRun::move_losses(c10::Device device) {
+  current_device_.reset_device(device);  // In the user's code, "cuda" then means this rank's GPU.
+  call_python("move_losses", {device});
+  return terms_;
+}
+
+TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.def("velocity(Tensor latent, Tensor timesteps) -> Tensor", &run_velocity);
+}
+
+}  // namespace oasis::python

@@ -1,0 +1,42 @@
+"""The section `custom:` of a training configuration, as a mapping that notices unread keys."""
+
+import difflib
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+
+class Settings(Mapping[str, Any]):
+    """A read-only mapping that records which of its keys were asked for. Nested mappings do so too."""
+
+    def __init__(self, values: dict[str, Any], path: str = "custom") -> None:
+        self._path = path
+        self._asked: set[str] = set()
+        self._values = {
+            key: Settings(value, f"{path}.{key}") if isinstance(value, dict) else value for key, value in values.items()
+        }
+
+    def __getitem__(self, key: str) -> Any:
+        self._asked.add(str(key))
+        if key not in self._values:
+            raise KeyError(f"the configuration has no {self._path}.{key}")
+        return self._values[key]
+
+    def __iter__(self) -> Iterator[str]:
+        self._asked.update(self._values)
+        return iter(self._values)
+
+    def __len__(self) -> int:
+        return len(self._values)
+
+    def __repr__(self) -> str:
+        return repr(self._values)
+
+    def unread(self) -> Iterator[str]:
+        """Yields an error message for each key that nothing has asked for."""
+        for key, value in self._values.items():
+            if key not in self._asked:
+                near = difflib.get_close_matches(key, self._asked - self._values.keys(), n=1)
+                advice = f"did you mean '{near[0]}'?" if near else "read it in `losses`, or remove it"
+                yield f"unknown key '{self._path}.{key}', which your code has not read; {advice}"
+            elif isinstance(value, Settings):
+                yield from value.unread()

@@ -1,0 +1,191 @@
+"""Runs the C++ trainer with losses and a step callback that are written in Python."""
+
+import contextlib
+import dataclasses
+import json
+import os
+import signal
+import sys
+import threading
+import traceback
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple, NoReturn
+
+import torch
+from torch import Tensor
+
+from ._library import StrPath, callback
+from ._losses import Loss, Losses, LossInputs
+from ._settings import Settings
+
+
+@dataclasses.dataclass
+class StepInfo:
+    """The argument of `on_step`, which is called on every rank after each optimizer step, without gradients.
+
+    Attributes:
+        step: The optimizer steps so far, this one included.
+        rank: The rank of this process.
+        values: The step's row of `log.csv`, averaged over all ranks: "loss", "loss/NAME", "rate" and others.
+        stop: Set it to True, on any rank, to end the run after this step. The run then validates, saves a checkpoint
+            and writes the model. If it is resumed later, it continues to `train.steps`.
+    """
+
+    step: int
+    rank: int
+    values: dict[str, float]
+    stop: bool = False
+
+
+class TrainingResult(NamedTuple):
+    """The last step of a run, its last logged loss (NaN if it has logged none), and the folder of its model."""
+
+    step: int
+    loss: float
+    model: Path
+
+
+MakeLosses = Callable[[Mapping[str, Any]], Mapping[str, Loss]]
+OnStep = Callable[[StepInfo], object]
+
+
+class _Run:
+    """What the trainer's callbacks work on."""
+
+    make_losses: MakeLosses
+    on_step: OnStep
+    settings: Settings
+    losses: Losses
+
+
+_RUN = _Run()
+_RUNNING = threading.Lock()
+
+
+@contextlib.contextmanager
+def _running(losses: MakeLosses | None, on_step: OnStep | None) -> Iterator[tuple[bool, bool]]:
+    """Makes the user's functions those of the current run, and yields which of them were given."""
+    for name, function in {"losses": losses, "on_step": on_step}.items():
+        if function is not None and not callable(function):
+            raise TypeError(f"{name} must be a function, not {type(function).__name__}")
+    if not _RUNNING.acquire(blocking=False):
+        raise RuntimeError("this process is already training: start other runs in processes of their own")
+    os.environ["OASIS_LAUNCHER_PYTHON"] = sys.executable  # for the iqa: metrics of `evaluation`
+    vars(_RUN).update(make_losses=losses, on_step=on_step)
+    try:
+        yield losses is not None, on_step is not None
+    finally:
+        vars(_RUN).clear()  # frees the losses' networks
+        _RUNNING.release()
+
+
+@callback("create_losses(str settings) -> ((str, bool)[], Dict(str, int))")
+def _create_losses(settings: str) -> tuple[list[tuple[str, bool]], dict[str, int]]:
+    _RUN.settings = Settings(json.loads(settings))
+    _RUN.losses = Losses(_RUN.make_losses(_RUN.settings))
+    return [(term.name, term.trains_critic) for term in _RUN.losses.terms], _RUN.losses.needs()
+
+
+@callback("move_losses(Device device) -> ()")
+def _move_losses(device: torch.device) -> None:
+    _RUN.losses.move_to(device)
+
+
+@callback("loss_tensors(str kind) -> Dict(str, Tensor)")
+def _loss_tensors(kind: str) -> dict[str, Tensor]:
+    losses = _RUN.losses
+    return {"trained": losses.trained, "buffers": losses.buffers, "frozen": losses.frozen}[kind]()
+
+
+@callback("compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model) -> Tensor?")
+def _compute_loss(term: int, tensors: list[Tensor], shifts: list[int], step: int, updates_model: bool) -> Tensor | None:
+    video, hq, lq, latent, target_latent, lq_latent = tensors
+    pairs = list(zip(shifts[::2], shifts[1::2], strict=True))
+    velocity = torch.ops.oasis.velocity
+    inputs = LossInputs(video, hq, lq, latent, target_latent, lq_latent, pairs, step, updates_model, velocity)
+    return _RUN.losses.compute(_RUN.losses.terms[term], inputs)
+
+
+@callback("unread_settings() -> str")
+def _unread_settings() -> str:
+    return next(_RUN.settings.unread(), "")
+
+
+@callback("on_step(int step, int rank, Dict(str, float) values) -> bool")
+def _on_step(step: int, rank: int, values: dict[str, float]) -> bool:
+    info = StepInfo(step, rank, values)
+    _RUN.on_step(info)
+    return bool(info.stop)
+
+
+@contextlib.contextmanager
+def _finishing_the_step() -> Iterator[None]:
+    """Keeps the first Ctrl-C from raising KeyboardInterrupt inside a loss, where the trainer could not save."""
+    previous = signal.getsignal(signal.SIGINT)
+    if threading.current_thread() is not threading.main_thread() or not callable(previous):
+        yield
+        return
+    was_pressed = False
+
+    def handle(*_: object) -> None:
+        nonlocal was_pressed
+        if was_pressed:
+            raise KeyboardInterrupt
+        was_pressed = True
+
+    signal.signal(signal.SIGINT, handle)
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGINT, previous)
+    if was_pressed:
+        raise KeyboardInterrupt
+
+
+def train(
+    config: StrPath,
+    overrides: Sequence[str] = (),
+    device: torch.device | str | None = None,
+    losses: MakeLosses | None = None,
+    on_step: OnStep | None = None,
+) -> TrainingResult:
+    """Trains in this process, as in a notebook. It resumes if the output folder has a checkpoint.
+
+    Ctrl-C finishes the step, saves a checkpoint, and raises KeyboardInterrupt. A second Ctrl-C interrupts your Python
+    code at once, without saving. A mistake in the configuration raises ValueError. The run seeds torch's generators.
+
+    Args:
+        config: A YAML file, or the name of a bundled one such as `"stage1.yaml"` (docs/configuration.md).
+        overrides: Strings of the form `"a.b=c"`, as for `--set`.
+        device: `"cpu"`, `"cuda"` or `"cuda:N"`. By default a GPU, if there is one.
+        losses: Takes the configuration's section `custom:` as a mapping, and returns the losses to add, by name. Each
+            is a `Critic`, or a function or module that takes `LossInputs` and returns a scalar tensor. It is called
+            once on each rank, after seeding.
+        on_step: Takes a `StepInfo` after each optimizer step.
+    """
+    if isinstance(overrides, str):
+        raise TypeError(f"overrides must be a list of strings, such as [{overrides!r}]")
+    with _running(losses, on_step) as given, _finishing_the_step():
+        arguments = os.fspath(config), list(overrides), str(device or "")
+        was_stopped, step, loss, model = torch.ops.oasis.train(*arguments, *given)
+    if was_stopped:  # by Ctrl-C on another rank
+        raise KeyboardInterrupt
+    return TrainingResult(step, loss, Path(model))
+
+
+def train_main(*, losses: MakeLosses | None = None, on_step: OnStep | None = None) -> NoReturn:
+    """Runs `oasis-train` with the options in `sys.argv`, and exits with its exit code. `train` has the arguments.
+
+    `--gpus` and `--processes` start your script again for each rank, so the code before this call runs in every rank,
+    and once more in the process that starts them.
+    """
+    # As in the program, Ctrl-C ends the process until the trainer has something to save.
+    if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+    with _running(losses, on_step) as given:
+        try:
+            sys.exit(torch.ops.oasis.train_main([os.fsencode(word) for word in sys.argv], *given))
+        except torch.OutOfMemoryError:
+            traceback.print_exc()
+            sys.exit(4)  # the program's exit code for a lack of memory
