@@ -3,6 +3,10 @@
 #
 #   sbatch --nodes 2 scripts/train_slurm.sbatch --config configs/stage1.yaml
 #
+# OASIS_TRAIN names your own program in place of oasis-train. A .py file runs with the python3 on your PATH:
+#
+#   OASIS_TRAIN=train.py sbatch --nodes 2 scripts/train_slurm.sbatch --config configs/stage1.yaml
+#
 # Set the partition, account and time limit of your cluster here or on the command line of sbatch.
 #SBATCH --job-name=oasis-train
 #SBATCH --nodes=1
@@ -20,6 +24,8 @@ set -euo pipefail
 
 # SLURM copies this script elsewhere: the repository is where sbatch was called, or OASIS_HOME.
 home=${OASIS_HOME:-$SLURM_SUBMIT_DIR}
+program=("${OASIS_TRAIN:-$home/build/bin/oasis-train}")
+[[ ${program[0]} != *.py ]] || program=(python3 "${program[0]}")
 
 # The ranks meet on the first machine; the port is one that other jobs there do not take.
 MASTER_ADDR=$(scontrol show hostnames "$SLURM_JOB_NODELIST" | head -n 1)
@@ -74,7 +80,7 @@ trap : TERM
 # a task that has died; --kill-on-bad-exit makes sure.
 status=0
 srun --kill-on-bad-exit=1 bash -c "$rank" oasis-train \
-  "$home/build/bin/oasis-train" "${device[@]}" "${resume[@]}" "$@" || status=$?
+  "${program[@]}" "${device[@]}" "${resume[@]}" "$@" || status=$?
 if ((status > 200 && status <= 250)); then exit $((status - 200)); fi
 [ "$status" -eq 143 ] || exit "$status"
 

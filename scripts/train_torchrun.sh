@@ -11,7 +11,8 @@
 #   HEAD    name of one of them, the meeting point (default: this machine)
 #   PORT    free port of HEAD (default 29400)
 #   GPUS    of each machine (default: all); with --device cpu, the number of processes (default 1)
-#   TRAIN   the program (default: build/bin/oasis-train of this repository)
+#   TRAIN   the program, or a Python script that calls train_main, such as train.py
+#           (default: build/bin/oasis-train of this repository)
 #
 # The output folder must be one folder for all machines, since every rank writes its piece of a
 # checkpoint there. After a failure on any machine torchrun starts all ranks again (--max-restarts),
@@ -38,8 +39,10 @@ for argument in "$@"; do
   if [[ $argument = --device=cpu || "$previous $argument" = '--device cpu' ]]; then processes=1; fi
   previous=$argument
 done
-exec torchrun --no-python \
+program=${TRAIN:-$here/build/bin/oasis-train} no_python=(--no-python)
+[[ $program != *.py ]] || no_python=() # torchrun then runs it with its own Python
+exec torchrun "${no_python[@]}" \
   --nnodes "$nodes" --nproc-per-node "${GPUS:-$processes}" \
   --rdzv-backend c10d --rdzv-endpoint "${HEAD:-$(hostname)}:${PORT:-29400}" --rdzv-id oasis \
   --max-restarts 3 \
-  "${TRAIN:-$here/build/bin/oasis-train}" "${device[@]}" "${resume[@]}" "$@"
+  "$program" "${device[@]}" "${resume[@]}" "$@"

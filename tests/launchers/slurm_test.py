@@ -4,9 +4,11 @@ import os
 import re
 import resource
 import signal
+import unittest
+from importlib.util import find_spec
 from pathlib import Path
 
-from training import ENDLESS, PROGRAMS, ROOT, TRAIN, BatchScriptTest, has_pending_sigterm
+from training import ENDLESS, GAN_OPTIONS, GAN_SCRIPT, PROGRAMS, ROOT, TRAIN, BatchScriptTest, has_pending_sigterm
 
 ENDED = ("COMPLETED", "FAILED", "CANCELLED", "TIMEOUT")
 
@@ -72,7 +74,11 @@ class Training(SlurmTest):
         self.wait_until(lambda: all(has_pending_sigterm(rank) for rank in self.ranks()))
         self.signal_ranks(signal.SIGCONT)
         self.assertEqual(self.outcome(job), "REQUEUED", self.output())
+        self.resume_requeued(job)
+        self.assert_weights_of_an_uninterrupted_run()
 
+    def resume_requeued(self, job: str) -> None:
+        """Lets the job train three more steps, and waits for its end."""
         self.wait_until(lambda: self.field(job, "JobState") == "PENDING")
         stopped = self.saved_step()
         self.set_steps(stopped + 3)
@@ -80,7 +86,16 @@ class Training(SlurmTest):
         self.wait_until(lambda: self.field(job, "JobState") in ENDED)
         self.assertEqual((self.field(job, "JobState"), self.field(job, "Restarts")), ("COMPLETED", "1"), self.output())
         self.assertRegex(self.output(), rf"resuming from step {stopped} ")
-        self.assert_weights_of_an_uninterrupted_run()
+
+    @unittest.skipUnless(find_spec("torch"), "torch for Python is missing: run scripts/setup --python")
+    def test_a_python_script_resumes_exactly_after_a_requeue(self) -> None:
+        os.environ.update(OASIS_TRAIN=str(GAN_SCRIPT))
+        job = self.train(*GAN_OPTIONS, minutes=30)
+        self.wait_until(lambda: self.saved_step() or self.field(job, "JobState") in ENDED)
+        self.call("scancel", "--signal=TERM", job)  # the time limit's signal, without Slurm's delay
+        self.assertEqual(self.outcome(job), "REQUEUED", self.output())
+        self.resume_requeued(job)
+        self.assert_weights_of_an_uninterrupted_run("python3", GAN_SCRIPT, *GAN_OPTIONS)
 
     def start_without_saving(self, minutes: int) -> str:
         job = self.train("--device=cpu", "--set", f"train.save_every={ENDLESS}", minutes=minutes)

@@ -4,7 +4,7 @@ import os
 import signal
 import subprocess
 
-from training import PATIENCE_SECONDS, PROGRAMS, ROOT, TRAIN, TrainingTest
+from training import GAN_OPTIONS, GAN_SCRIPT, PATIENCE_SECONDS, PROGRAMS, ROOT, TRAIN, TrainingTest
 
 
 class Torchrun(TrainingTest):
@@ -27,6 +27,13 @@ class Torchrun(TrainingTest):
         self.assertEqual(agent.wait(PATIENCE_SECONDS), 0, self.output())
         self.assertIn("resuming from step", self.output())
         self.assert_weights_of_an_uninterrupted_run()
+
+    def test_a_python_script_trains_on_two_ranks(self) -> None:
+        self.set_steps(2)
+        agent = self.launch(*GAN_OPTIONS, GPUS="2", TRAIN=str(GAN_SCRIPT))
+        self.assertEqual(agent.wait(PATIENCE_SECONDS), 0, self.output())
+        self.assertEqual(self.shards(), 2)
+        self.assertIn("loss/gan_critic", (self.folder / "run/log.csv").read_text())
 
     def test_the_cpu_gets_one_process_and_resume_may_be_repeated(self) -> None:
         stand_in = self.folder / "torchrun"

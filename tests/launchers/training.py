@@ -18,6 +18,8 @@ ROOT = Path(__file__).resolve().parents[2]
 PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
 PATIENCE_SECONDS = 240
 ENDLESS = 1_000_000
+GAN_SCRIPT = ROOT / "examples/python/discriminator.py"
+GAN_OPTIONS = ("--device", "cpu", "--set", "custom.width=2")
 TRAIN = ("--config", "config.yaml", "--threads", "1")
 # The learning rate is constant, so a run's weights do not depend on when train.steps was set.
 CONFIG = """
@@ -93,8 +95,9 @@ class TrainingTest(unittest.TestCase):
             with suppress(ProcessLookupError):
                 os.kill(rank, number)
 
-    def assert_weights_of_an_uninterrupted_run(self) -> None:
-        self.call(PROGRAMS / "oasis-train", *TRAIN, "--device", "cpu", "--processes", "2", "--out", "uninterrupted")
+    def assert_weights_of_an_uninterrupted_run(self, *program: str | Path) -> None:
+        program = program or (PROGRAMS / "oasis-train", "--device", "cpu")
+        self.call(*program, *TRAIN, "--processes", "2", "--out", "uninterrupted")
         files = list(self.folder.glob("uninterrupted/model/*.safetensors"))
         self.assertIn("dit.safetensors", [file.name for file in files])
         for file in files:
