@@ -42,6 +42,7 @@ class Notebook(unittest.TestCase):
         nbformat.validate(notebook)
         cells = {cell.id: cell for cell in notebook.cells if cell.cell_type == "code"}
         self.assertFalse(any(cell.outputs or cell.execution_count for cell in cells.values()))
+        notebook.cells.remove(cells["loss"])  # It needs torch, so tests/python/test_train.py runs it.
         settings = (str(repository), str(video), " ".join([*SHORT, "--set=train.steps=2", "--device=cpu"]))
         cells["settings"].source += f"\nREPOSITORY, VIDEO, TRAINING_OPTIONS = {settings}"
         os.environ.update(DEVICE="cpu", OUT="", CUDA_VISIBLE_DEVICES="", HOME=str(folder), OASIS_BIN_DIR=str(PROGRAMS))
