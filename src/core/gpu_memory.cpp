@@ -46,7 +46,7 @@ void release_memory(c10::Device device) {
 #endif
 }
 
-GpuMemory claim_gpu_memory(c10::Device device) {
+GpuMemory claim_gpu_memory(c10::Device device, std::int64_t most) {
   const auto [unused, total, shared] = free_vram(device);
   // The driver needs some VRAM to load each kernel's code at its first launch. Shared RAM must also
   // hold the video codecs, and keep the system running.
@@ -54,7 +54,7 @@ GpuMemory claim_gpu_memory(c10::Device device) {
   const c10::DeviceIndex index = c10::DeviceGuard(device).current_device().index();
   const auto stats = c10::getDeviceAllocator(c10::kCUDA)->getDeviceStats(index);
   const std::int64_t reserved = stats.reserved_bytes.front().current;
-  const std::int64_t available = std::max<std::int64_t>(0, unused - spared);
+  const std::int64_t available = std::max<std::int64_t>(0, std::min(most, unused - spared));
   limit_gpu_memory(
       index, std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)));
   return {stats.allocated_bytes.front().current, available,

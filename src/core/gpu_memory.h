@@ -28,8 +28,8 @@ struct GpuMemory {
 
 /// Measures like `free_vram`, and limits LibTorch's allocator to what is free now. At that limit
 /// the allocator empties its cache and then throws, even where the driver would spill to host RAM
-/// instead (WSL 2), or take all of it (shared RAM).
-GpuMemory claim_gpu_memory(c10::Device device);
+/// instead (WSL 2), or take all of it (shared RAM). At most `most` further bytes are claimed.
+GpuMemory claim_gpu_memory(c10::Device device, std::int64_t most = INT64_MAX);
 
 /// Returns the memory that the allocators have cached for `device` to the system, and lifts the
 /// limit of `claim_gpu_memory`. The device may be the CPU.

@@ -274,10 +274,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   }
   if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
   report_warnings(result.warnings);
-  for (const auto& [key, scores] : scores_by_metric(result)) {
-    result.means[key] = mean_score(scores, options.protocol.decimals);
-    result.mean_clips[key] = std::ssize(scores);
-  }
+  compute_means(result, options.protocol.decimals);
   return evaluation;
 }
 

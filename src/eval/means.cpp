@@ -3,6 +3,8 @@
 #include <cmath>
 #include <utility>
 
+#include "oasis/eval/protocol.h"
+
 namespace oasis::eval {
 
 bool is_scored(const ClipResult& clip, const std::string& key) {
@@ -18,6 +20,13 @@ std::map<std::string, std::vector<double>> scores_by_metric(const EvaluationResu
     }
   }
   return scores;
+}
+
+void compute_means(EvaluationResult& result, int decimals) {
+  for (const auto& [key, scores] : scores_by_metric(result)) {
+    result.means[key] = mean_score(scores, decimals);
+    result.mean_clips[key] = std::ssize(scores);
+  }
 }
 
 bool is_partial_mean(const EvaluationResult& result, const std::string& key, std::size_t clips) {

@@ -83,6 +83,19 @@ Json result_json(const EvaluationResult& result, bool with_pictures) {
   return json;
 }
 
+// The inverse of `result_json`.
+EvaluationResult result_from(Json& json) {
+  read_numbers(json.at("means"));
+  for (Json& row : json.at("published")) read_numbers(row.at("values"));
+  for (Json& clip : json.at("clips")) {
+    for (const char* numbers :
+         {"fps", "scores", "per_frame", "luma_spectrum", "luma_spectrum_reference"}) {
+      if (clip.contains(numbers)) read_numbers(clip[numbers]);
+    }
+  }
+  return json.get<EvaluationResult>();
+}
+
 Json comparison_json(const Comparison& comparison, bool with_pictures) {
   Json json = {{"format", "oasis-eval comparison 1"},
                {"methods", Json::array()},
@@ -165,6 +178,11 @@ void write_page(const Comparison& comparison, const std::filesystem::path& path)
   report::write_page(json, path);
 }
 
+EvaluationResult parse_results(const std::string& text) {
+  Json json = Json::parse(text);
+  return result_from(json);
+}
+
 EvaluationResult read_results(const std::filesystem::path& file) {
   const auto incomplete = [&file] {
     return Error(
@@ -179,15 +197,7 @@ EvaluationResult read_results(const std::filesystem::path& file) {
       throw Error(ExitCode::unreadable_input,
                   fmt::format("{} is not a results file of oasis-eval --json", file.string()));
     }
-    read_numbers(json.at("means"));
-    for (Json& row : json.at("published")) read_numbers(row.at("values"));
-    for (Json& clip : json.at("clips")) {
-      for (const char* numbers :
-           {"fps", "scores", "per_frame", "luma_spectrum", "luma_spectrum_reference"}) {
-        if (clip.contains(numbers)) read_numbers(clip[numbers]);
-      }
-    }
-    auto result = json.get<EvaluationResult>();
+    EvaluationResult result = result_from(json);
     if (json.contains("mean_clips")) return result;
     // Releases up to 0.9.0 did not count the clips of a mean, and took pyiqa's wrong direction of
     // DMM.

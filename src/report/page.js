@@ -175,7 +175,7 @@
   }
 
   // Curves over the same places, with one cursor. `axis`: {name, label(i), ticks: [[i, text]]}; plots:
-  // {label, unit, decimals, series: [{name, values, faint}], marks: [i], fromZero, summary}.
+  // {label, unit, decimals, series: [{name, label, values, faint}], marks: [i], fromZero, summary}.
   function plots(axis, all) {
     const length = Math.max(...all.flatMap((plot) => plot.series.map((line) => line.values.length)));
     const x = (i) => 1000 * i / Math.max(1, length - 1);
@@ -207,7 +207,11 @@
       const figure = make('figure', { class: 'plot' },
         make('figcaption', {}, make('span', { class: 'name' }, `${plot.label} `,
           make('span', { class: 'unit' }, plot.unit)),
-          make('span', { class: 'read' }, values.map((value, i) => [names && swatch(i, plot.series[i].name), value]))),
+          make('span', { class: 'read' }, values.map((value, i) => {
+            const { name, label } = plot.series[i];
+            return label ? make('span', { class: 'key' }, swatch(i, label), `${label} `, value)
+              : [names && swatch(i, name), value];
+          }))),
         make('div', { class: 'axes' },
           make('div', { class: 'ylabels' }, ticks.map((value) =>
             make('span', { style: `top:${y(value)}%` }, format(value, tickDecimals)))),
@@ -547,38 +551,78 @@
     };
   }
 
-  /** The curves of a training run: logged values faint, their running mean, outliers at the edge. */
+  /** A training run: its scores, its curves, its validation images and its settings. */
   function training() {
-    const plot = ({ name, values: texts, paper }) => {
-      const values = texts.map(number);
-      const share = 1 - 1 / Math.max(1, values.length / 50);
+    const byName = new Map(data.curves.map((curve) => [curve.name, curve]));
+    const decimalsOf = (value) => clamp(4 - Math.ceil(Math.log10(Math.abs(value) || 1)), 0, 9);
+    const isScore = ({ name }) => /^(evaluation|validation)\//.test(name);
+    // Bicubic's validation scores are logged as curves of their own.
+    const bicubicOf = (curve) => curve.bicubic ?? byName.get(`${curve.name}_bicubic`)?.last;
+    const spread = (values) => Math.max(...values) - Math.min(...values);
+    const smoothed = (values) => {
+      const share = 1 - 50 / values.length;
       let [sum, weight] = [0, 0];
-      const means = values.map((value) => {
+      return values.map((value) => {
         if (Number.isFinite(value)) [sum, weight] = [share * sum + value, share * weight + 1];
         return weight > 0 ? sum / weight : NaN;
       });
-      const decimals = clamp(4 - Math.ceil(Math.log10(Math.abs(means.at(-1)) || 1)), 0, 9);
-      const summary = ['', format(means.at(-1), decimals)];
-      const series = [{ name, values, faint: true }, { name: 'running mean', values: means }];
-      if (paper !== undefined) {
-        summary.push(`paper ${paper}`);
-        series.push({ name: 'paper', values: values.map(() => paper) });
+    };
+    const plot = (curve) => {
+      const values = curve.values.map(number);
+      const decimals = decimalsOf(values.findLast(Number.isFinite));
+      const series = [{ label: '', values }];
+      if (values.length > 50 && !isScore(curve) && !curve.name.endsWith('rate')) {
+        series[0].faint = true;
+        series.push({ label: 'smoothed', values: smoothed(values) });
       }
-      return { label: name, unit: '', decimals, outliers: true, summary, series };
+      for (const [label, value] of [['bicubic', bicubicOf(curve)], ['paper', curve.paper]]) {
+        if (Number.isFinite(value)) series.push({ label, values: values.map(() => value) });
+      }
+      // Step 0 is not drawn if it would take over half of the axis. The table of scores still has it.
+      const later = series.flatMap((line) => line.values.slice(1)).filter(Number.isFinite);
+      const hidesStart = curve.steps[0] === 0 && values.length > 2 && spread([...later, values[0]]) > 2 * spread(later);
+      if (hidesStart) values[0] = NaN;
+      const summary = series.map((line, i) =>
+        i === 0 ? `last ${format(number(curve.last), decimals)}` : format(line.values.at(-1), decimals));
+      return { label: curve.name, unit: '', decimals, outliers: !isScore(curve), summary, series };
     };
-    // Those of the same steps share a cursor.
-    const groups = Object.values(Object.groupBy(data.curves, (curve) => String(curve.steps)));
-    const build = (curves) => {
-      const at = (i) => String(curves[0].steps[i]);
-      return plots({ name: 'Step', label: (i) => `step ${at(i)}`, ticks: (length) => roundTicks(length, at) },
-        curves.map(plot));
+    /** Plots the curves that change. Those of the same steps share a cursor. */
+    const curves = (all) => {
+      const changing = all.filter(({ values }) => unique(values).length > 1);
+      return Object.values(Object.groupBy(changing, (curve) => String(curve.steps))).map((group) => {
+        const at = (i) => String(group[0].steps[i]);
+        return plots({ name: 'Step', label: (i) => `step ${at(i)}`, ticks: (length) => roundTicks(length, at) },
+          group.map(plot));
+      });
     };
+    const scores = (label, all) => {
+      const columns = Object.entries({ 'Step 0': (curve) => curve.steps[0] === 0 ? curve.values[0] : undefined,
+        Last: (curve) => curve.last, Bicubic: bicubicOf, Paper: (curve) => curve.paper })
+        .filter(([, read]) => all.some((curve) => read(curve) !== undefined));
+      const rows = all.map((curve) => [curve.name.replace(/^\w+\//, ''),
+        ...columns.map(([, read]) => format(number(read(curve)), decimalsOf(curve.last))), String(curve.steps.at(-1))]);
+      const headings = [...columns.map(([name]) => name), 'Last scored step'].map((content) => ({ content, numeric: true }));
+      return all.length > 0 && [table(label, ['Score', ...headings], rows), curves(all)];
+    };
+    const { evaluation = [], validation = [], loss = [], other = [] } = Object.groupBy(data.curves,
+      ({ name }) => /^(evaluation|validation|loss)(\/|$)/.exec(name)?.[1] ?? 'other');
+    const ofModel = validation.filter(({ name }) => !/_bicubic$|\/weight$/.test(name));
+    const crops = evaluation.length > 0 && ofModel.length > 0 && make('p', { class: 'small muted' },
+      'Validation scores one crop of each clip. Its scores are not comparable with those of the test sets.');
+    const images = data.pictures.length > 0 && [make('p', { class: 'small muted' },
+      'A second row in grey shows the first principal component of the latents of the input, the output and the reference.'),
+    data.pictures.map((picture) => make('figure', {},
+      make('figcaption', {}, `${picture.name}: bicubic, output, reference`),
+      make('img', { src: picture.uri, alt: picture.name })))];
+    const settings = Object.entries(data.settings);
     return {
       title: 'Training', lead: data.output,
       sections: [['Warnings', data.warnings?.length > 0 && make('div', { class: 'alert' }, list(data.warnings))],
-        ['Curves', groups.map(build)], ['Validation images', data.pictures.map((picture) => make('figure', {},
-        make('figcaption', {}, `${picture.name}: bicubic, output, reference`),
-          make('img', { src: picture.uri, alt: picture.name })))]],
+        ['Test sets', scores('Test-set scores', evaluation)], ['Loss', curves(loss)],
+        [crops ? 'Validation crops' : 'Validation', [crops, scores('Validation scores', ofModel)]],
+        ['Other curves', curves(other)], ['Validation images', images],
+        ['Settings', settings.length > 0 && [facts(settings), data.degradation &&
+          make('details', {}, make('summary', {}, 'Degradation'), make('pre', {}, data.degradation))]]],
     };
   }
 

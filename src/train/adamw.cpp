@@ -311,9 +311,9 @@ void AdamW::write_parameters(const std::string& what) {
   wait_for_transfers();
 }
 
-at::Tensor AdamW::gather_flat(const std::string& what) const {
+at::Tensor AdamW::gather_flat(const std::string& what, bool receives) const {
   if (placement_.offload && comm_->world() == 1) return pieces_.at(what);
-  const int received = comm_->rank() == 0 ? comm_->world() : 0;
+  const int received = receives ? comm_->world() : 0;
   at::Tensor flat = at::empty({received * shard_}, at::kFloat);
   for (const Window& window : windows()) {
     const at::Tensor all =
@@ -326,10 +326,11 @@ at::Tensor AdamW::gather_flat(const std::string& what) const {
   return flat;
 }
 
-checkpoint::StateDict AdamW::gather(const std::string& what) const {
+checkpoint::StateDict AdamW::gather(const std::string& what, bool everywhere) const {
   if (!pieces_.contains(what)) return {};
-  const at::Tensor flat = gather_flat(what);
-  if (comm_->rank() != 0) return {};
+  const bool receives = everywhere || comm_->rank() == 0;
+  const at::Tensor flat = gather_flat(what, receives);
+  if (!receives) return {};
   checkpoint::StateDict result;
   for (const Overlap& part : overlaps(ends_, 0, count_)) {
     const auto& [name, parameter] = parameters_[part.tensor];

@@ -134,10 +134,10 @@ class AdamW {
   void write_parameters(const std::string& what = "master");
 
   /// "master", "exp_avg", "exp_avg_sq" or "ema" gathered over the ranks, by parameter name,
-  /// float32, on the CPU of rank 0; the others get nothing, as does whoever asks for a moving
-  /// average that is not kept. A call of all ranks. A single rank's offloaded state is not copied,
-  /// so the next step changes the result.
-  checkpoint::StateDict gather(const std::string& what) const;
+  /// float32, on the CPU of rank 0; the others get nothing unless `everywhere`, as does whoever
+  /// asks for a moving average that is not kept. A call of all ranks. A single rank's offloaded
+  /// state is not copied, so the next step changes the result.
+  checkpoint::StateDict gather(const std::string& what, bool everywhere = false) const;
 
   /// This rank's piece of a checkpoint: those four, and "updates" (AdamW steps really made). With
   /// the number of steps they restore this object. "critic_updates" is added if that count differs,
@@ -183,8 +183,8 @@ class AdamW {
               const DeviceCounts& counts);
   /// Writes this window of every rank into the parameters. A call of all ranks.
   void publish(const Window& window, const at::Tensor& values);
-  /// The pieces of all ranks end to end on the CPU of rank 0; empty elsewhere.
-  at::Tensor gather_flat(const std::string& what) const;
+  /// The pieces of all ranks end to end on the CPU; empty on a rank that passes false.
+  at::Tensor gather_flat(const std::string& what, bool receives) const;
   at::Tensor piece_of(const at::Tensor& flat) const;
   /// The norms by which the model and the critic are clipped, over all ranks. `mine` is this rank's
   /// piece of the gradient.

@@ -8,6 +8,7 @@
 #include <array>
 #include <cmath>
 #include <functional>
+#include <vector>
 
 #include "core/threads.h"
 #include "data/decoding_room.h"
@@ -64,17 +65,22 @@ void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int w
 }
 
 MachineShare share_of_machine(Comm& comm) {
+  // Returns, for each rank, whether it passes the same text as this one.
   const auto ranks_with_same = [&comm](const std::string& text) {
     const auto hash = static_cast<std::int64_t>(std::hash<std::string>()(text));
-    return std::ranges::count(comm.all_gather(hash), hash);
+    std::vector<bool> same;
+    for (const std::int64_t other : comm.all_gather(hash)) same.push_back(other == hash);
+    return same;
   };
   std::array<char, 256> host{};
   gethostname(host.data(), host.size() - 1);
-  const std::int64_t ranks = ranks_with_same(host.data());
+  const std::vector<bool> is_local = ranks_with_same(host.data());
   // Divide the CPUs only among ranks with the same CPU affinity. A launcher that pins its ranks has
   // already given each its own CPUs.
   const std::string cpus = fmt::format("{} {}", host.data(), fmt::join(allowed_cpus(), ","));
-  return {cpu_count() / ranks_with_same(cpus), static_cast<int>(ranks)};
+  return {cpu_count() / std::ranges::count(ranks_with_same(cpus), true),
+          static_cast<int>(std::ranges::count(is_local, true)),
+          static_cast<int>(std::count(is_local.begin(), is_local.begin() + comm.rank(), true))};
 }
 
 std::string LoaderWatch::add(double seconds, double waited, const DataConfig& data) {

@@ -38,6 +38,7 @@ struct MachineShare {
   /// The CPUs that this rank may use, divided by the number of ranks with the same CPU affinity.
   std::int64_t cpus = 1;
   int ranks = 1;  ///< the number of ranks on the machine
+  int index = 0;  ///< how many of them have a lower rank than this one
 };
 
 /// Returns this rank's share of its machine. This is a collective operation: all ranks must call

@@ -234,6 +234,12 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   return plan;
 }
 
+bool shows_cards(const model::ModelDescription& about, const TrainConfig& config,
+                 c10::Device device) {
+  constexpr std::int64_t gigabyte = 1'000'000'000;
+  return !device.is_cpu() || fastest_plan(about, config, idle_gpu(16 * gigabyte, 1)).vram >= gigabyte;
+}
+
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world,
                            std::size_t width) {
   const TrainConfig asked = config;

@@ -54,6 +54,11 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 /// run of `world` ranks. `config.recompute` is not `automatic`.
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world);
 
+/// Whether a run on `device` prints `describe_cards`. A run on the CPU does not if it needs less
+/// than 1 GB, since most entries would round to zero.
+bool shows_cards(const model::ModelDescription& about, const TrainConfig& config,
+                 c10::Device device);
+
 /// A table of plans for cards of 16 to 141 GB (10^9 bytes); for each the fastest that the
 /// configuration allows. It fits a terminal of `width` columns; 0 means no limit.
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world,

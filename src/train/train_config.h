@@ -95,6 +95,7 @@ struct EvaluationConfig {
   std::string metrics = "psnr,ssim";
   std::string protocol = "dove";
   std::string frames;  ///< "A:B"; empty: all
+  std::string flow;    ///< "raft" or "dis"; empty: that of the protocol
 };
 
 /// The pixel term.

@@ -44,7 +44,8 @@ class Tables(PaneTest):
         self.assert_fits("oasis-eval --compare a.json b.json", "^method", 50)
 
     def test_memory_plan(self) -> None:
-        self.assert_fits("mkdir -p clips && oasis-train --config finetune.yaml --set data.train=clips --plan --device cpu", "plan GB", 80)
+        self.assert_fits("mkdir -p clips && oasis-train --config finetune.yaml --set data.train=clips --plan --device cpu "
+                         "--set data.width=384 --set data.height=384 --set train.recompute=off", "plan GB", 80)
 
     def test_benchmark(self) -> None:
         self.assert_fits("oasis-bench train-step --model oasis-mini --plan --device cpu", "plan GB", 80)

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
+
 #include "core/files/home_path.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
@@ -23,6 +25,11 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
     case train::Verdict::better:
       return log::info("the trained model beats its start model: {}", change);
     case train::Verdict::inconclusive:
+      if (const double margin = train::tie_margin(scores.last->metric);
+          std::abs(comparison.last - comparison.start) <= margin) {
+        return log::info("the trained model ties with its start model: {}, within the margin of {}",
+                         change, margin);
+      }
       return log::warn(
           "{}, but a perceptual loss trades PSNR for detail. Compare the two models by eye or by "
           "LPIPS; train.best_metric=lpips does so in a new run",
@@ -113,6 +120,7 @@ void give_advice(const train::TrainConfig& config, const train::RunScores& score
     log::warn("the final model is not the best: use {}, from step {}", recommended,
               scores.best->step);
   }
+  for (const std::string& line : scores.against_bicubic) log::info("{}", line);
   suggest_inference(config, advice, recommended);
 }
 

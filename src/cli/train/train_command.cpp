@@ -221,7 +221,7 @@ void print_dry_run(const train::TrainConfig& config, const train::DryRun& run,
   fmt::print("estimated run time  {:>14}   (without saving, validation and evaluation)\n",
              format_duration(run.total_seconds));
   if (config.evaluation) {
-    fmt::print("evaluated frames    {:>14}   (on one device, every {} steps)\n",
+    fmt::print("evaluated frames    {:>14}   (shared by the ranks, every {} steps)\n",
                run.evaluated_frames, std::min(config.validate_every, config.steps));
   }
   fmt::print("peak memory         {:>10.2f} GiB\n",
@@ -279,7 +279,8 @@ void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfi
 int train_model(const TrainOptions& options, const train::TrainConfig& config,
                 train::RankGroup& ranks, const train::Placement& placement,
                 const train::Extensions& extensions) {
-  parse_device(options.device);  // reports an invalid device before the videos are scanned
+  // An invalid device is reported before the videos are scanned.
+  const c10::Device device = parse_device(options.device);
   train::refuse_output_among_data(config);
   const bool leads = placement.rank == 0;
   std::optional<train::OutputLock> lock;
@@ -291,8 +292,8 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
   if (options.dry_run && leads && options.json.prints_text()) {
-    const std::string table =
-        config.kind->describe_vram(config, placement.world, terminal::width(terminal::Stream::out));
+    const std::string table = config.kind->describe_vram(config, device, placement.world,
+                                                         terminal::width(terminal::Stream::out));
     if (!table.empty()) fmt::print("{}\n", table);
   }
   const std::string start = config.start.empty() ? stated_start(config) : config.start;

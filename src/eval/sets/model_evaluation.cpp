@@ -58,11 +58,9 @@ std::vector<ListedSet> list_sets(const ModelEvaluation& job) {
   return sets;
 }
 
-std::pair<SetResult, ExitCode> score_set(const ListedSet& set, UpscaledSet upscaled,
-                                         const infer::ModelRecord& model,
-                                         const EvaluationOptions& options,
-                                         const ClipDone& clip_done) {
-  Evaluation done = evaluate(upscaled.pairs, options, clip_done);
+std::pair<SetResult, ExitCode> complete_set_result(const ListedSet& set, UpscaledSet upscaled,
+                                                   const infer::ModelRecord& model,
+                                                   Evaluation done) {
   done.result.versions["model"] = model.text;
   done.result.versions["model_settings"] = model.settings.text();
   done.result.published = set.published;
@@ -114,7 +112,8 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   std::vector<SetResult> results;
   for (std::size_t i = 0; i < sets.size(); ++i) {
     if (job.resume) options.clips = job.output / (sets[i].name + ".clips");
-    auto [result, code] = score_set(sets[i], std::move(upscaled[i]), identity, options);
+    auto [result, code] =
+        complete_set_result(sets[i], upscaled[i], identity, evaluate(upscaled[i].pairs, options));
     // The first set with ground truth has already reported all missing weight files.
     if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
     write_set_results(job.output, result);

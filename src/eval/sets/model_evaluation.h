@@ -32,10 +32,11 @@ struct ListedSet : TestSet {
 /// Finds the sets of `job`, and warns of pairs that look wrong. Throws as `find_test_sets` does.
 std::vector<ListedSet> list_sets(const ModelEvaluation& job);
 
-/// Scores the outputs of `model` for a set. Also returns the `metrics_exit_code`.
-std::pair<SetResult, ExitCode> score_set(
-    const ListedSet& set, UpscaledSet upscaled, const infer::ModelRecord& model,
-    const EvaluationOptions& options, const ClipDone& clip_done = [] {});
+/// Adds the model's record, the published rows and all cautions to the scores of a set. Also
+/// returns the `metrics_exit_code`.
+std::pair<SetResult, ExitCode> complete_set_result(const ListedSet& set, UpscaledSet upscaled,
+                                                   const infer::ModelRecord& model,
+                                                   Evaluation done);
 
 /// Writes SET.json and SET.csv into `folder`.
 void write_set_results(const std::filesystem::path& folder, const SetResult& set);

@@ -4,11 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <system_error>
 #include <utility>
 
 #include "core/format_size.h"
 #include "core/interrupt.h"
-#include "core/progress.h"
 #include "core/quiet_work.h"
 #include "eval/clip_evaluation.h"
 #include "eval/frame_stream.h"
@@ -17,9 +17,13 @@
 #include "eval/sets/earlier_results.h"
 #include "media/file_kind.h"
 #include "oasis/core/log.h"
+#include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
 namespace {
+
+/// The key in a baseline's `EvaluationResult::versions` that holds `Set::identity`.
+constexpr const char* kSetIdentityKey = "test_set";
 
 /// Returns the metrics of `options` without their networks. Throws if one could not be loaded.
 std::vector<Metric> available_metrics(const EvaluationOptions& options) {
@@ -51,6 +55,15 @@ std::int64_t metric_bytes(const std::vector<Metric>& metrics, std::int64_t pixel
   return fixed + per_pixel * pixels;
 }
 
+/// Estimates the host RAM for scoring: the decoded frames, the weights while they are loaded, and
+/// the Python process of IQA-PyTorch.
+std::int64_t metric_host_bytes(const std::vector<Metric>& metrics, std::int64_t pixels) {
+  constexpr std::int64_t per_pixel = 200, python = 2'000'000'000;
+  const bool uses_python = std::ranges::any_of(
+      metrics, [](const Metric& metric) { return metric.name.starts_with(kIqaPrefix); });
+  return per_pixel * pixels + metric_bytes(metrics, 0) + (uses_python ? python : 0);
+}
+
 std::string first_problem(const std::vector<ClipPair>& clips) {
   const auto failed =
       std::ranges::find_if(clips, [](const ClipPair& clip) { return !clip.problem.empty(); });
@@ -78,12 +91,26 @@ std::int64_t decode_clip(const std::filesystem::path& path, StreamOptions readin
   return frames;
 }
 
-/// Deletes the upscaled version of `clip` in `folder`, unless the test set's own file lies there.
-void delete_output(const ClipPair& clip, const std::filesystem::path& folder) {
-  const std::filesystem::path output = output_path(clip, folder);
+/// Deletes the upscaled clips in `folder`, except where the test set's own file lies there.
+void delete_outputs(const TestSet& set, const std::filesystem::path& folder) {
+  for (const ClipPair& clip : set.clips) {
+    const std::filesystem::path output = output_path(clip, folder);
+    std::error_code error;
+    if (equivalent(output, clip.input, error) || equivalent(output, clip.reference, error))
+      continue;
+    remove(output, error);
+  }
+}
+
+/// Removes `folder` and the subfolders for the set's clips, as far as they are empty.
+void remove_empty_folders(const TestSet& set, const std::filesystem::path& folder) {
   std::error_code error;
-  if (equivalent(output, clip.input, error) || equivalent(output, clip.reference, error)) return;
-  remove(output, error);
+  for (const ClipPair& clip : set.clips) {
+    for (std::filesystem::path below = clip.name; below.has_relative_path();) {
+      below = below.parent_path();
+      if (is_directory(symlink_status(folder / below, error))) remove(folder / below, error);
+    }
+  }
 }
 
 /// Runs `work`, and returns the first line of its error, or "". An interruption is not caught.
@@ -98,8 +125,10 @@ std::string problem_of(const std::function<void()>& work) try {
 
 }  // namespace
 
-RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options)
+RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options,
+                                       bool checks_clips)
     : job_(std::move(job)), options_(std::move(options)) {
+  job_.check_content = job_.check_content && checks_clips;
   const std::vector<Metric> metrics = available_metrics(options_);
   for (ListedSet& listed : list_sets(job_)) {
     Set& set = sets_.emplace_back(Set{std::move(listed)});
@@ -122,6 +151,7 @@ RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions op
         facts += set.files.emplace_back(path, media::is_image_file).content();
         set.files.back().stamp();  // It is read on first use, which must be now.
       }
+      if (!checks_clips) continue;
       frames_ += decode_clip(clip.input, stream_options(options_));
       if (!clip.reference.empty()) decode_clip(clip.reference, stream_options(options_));
     }
@@ -129,22 +159,31 @@ RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions op
   }
 }
 
-std::int64_t RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
-                                      const infer::MemoryBudget& budget) {
+RepeatedEvaluation::Plan RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model,
+                                                  c10::Device device,
+                                                  const infer::MemoryBudget& budget) {
   options_.device = device;
   options_.checked = job_.check_content ? CheckedClips::inputs : CheckedClips::none;
   job_.model.budget = budget;
   const SetUpscaler upscaler(std::move(model), job_.model, options_);
   std::int64_t disk = 0, metrics = 0;
-  for (const Set& set : sets_) {
+  infer::MemoryNeed need;
+  std::string facts;
+  for (Set& set : sets_) {
+    facts += set.identity;
     std::map<std::string, infer::MemoryPlan> largest;  // by layout
     for (const ClipPair& clip : set.clips) {
       const auto [plan, size, bytes] = upscaler.plan(clip);
       check_input(clip, options_, size);
       auto& kept = largest.try_emplace(plan.layout, plan).first->second;
       if (plan.need.device > kept.need.device) kept = plan;
-      disk += bytes;
-      metrics = std::max(metrics, metric_bytes(set.metrics, size.width * size.height));
+      disk += set.sizes.emplace_back(bytes);
+      facts += fmt::format(" {} {}", clip.name, plan.record());
+      const std::int64_t pixels = size.width * size.height;
+      metrics = std::max(metrics, metric_bytes(set.metrics, pixels));
+      need = {std::max({need.device, plan.need.device, metrics - budget.weights}),
+              std::max(need.host, plan.need.host + metric_host_bytes(set.metrics, pixels)),
+              std::max(need.pinned, plan.need.pinned)};
     }
     for (const auto& item : largest)
       log::info("evaluation of {}: {}", set.name, describe(item.second));
@@ -158,70 +197,144 @@ std::int64_t RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model, c
   } else if (metrics > 0) {
     log::info("evaluation: the metrics then need about {}", format_size(metrics));
   }
-  return disk;
+  return {disk, need, short_hash(facts)};
 }
 
-std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::run(
-    const MakeModel& make_model, const std::string& name, const std::vector<std::size_t>& indices) {
-  std::int64_t clips = 0, passes = 0;
-  for (const std::size_t i : indices) clips += std::ssize(sets_[i].clips);
-  Progress progress("evaluating " + name, "clips", clips);
-  // Upscaling and scoring each count as half a clip.
-  const ClipDone clip_done = [&] { progress.update(++passes / 2); };
-  options_.method =
-      fmt::format("{} {}", absolute(job_.output).parent_path().filename().string(), name);
-  std::vector<Scores> all(indices.size());
-  std::vector<std::string> warnings;
+std::vector<std::vector<int>> RepeatedEvaluation::deal(const Round& round) const {
+  std::vector<std::int64_t> sizes;
+  for (const std::size_t i : round.sets) {
+    sizes.insert(sizes.end(), sets_[i].sizes.begin(), sets_[i].sizes.end());
+  }
+  const std::vector<int> owners = deal_clips(sizes, round.processes);
+  std::vector<std::vector<int>> by_set;
+  for (auto next = owners.begin(); const std::size_t i : round.sets) {
+    by_set.emplace_back(next, next + std::ssize(sets_[i].sizes));
+    next += std::ssize(sets_[i].sizes);
+  }
+  return by_set;
+}
+
+std::filesystem::path RepeatedEvaluation::folder_of(const Round& round) const {
+  return round.is_baseline ? job_.output / round.name : job_.output;
+}
+
+EvaluationOptions RepeatedEvaluation::options_for(const Round& round) const {
+  EvaluationOptions options = options_;
+  options.checked = CheckedClips::none;  // `plan` has checked the LQ clips.
+  const std::string run = absolute(job_.output).parent_path().filename();
+  options.method = round.is_baseline ? round.name : run + " " + round.name;
+  return options;
+}
+
+Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& round, int process,
+                                      const std::function<void(double)>& progress) const {
+  std::vector<Set> own;
+  std::size_t passes = 0, done = 0;  // Each clip takes two passes: upscaling and scoring.
+  for (const std::vector<int>& owners : deal(round)) {
+    const Set& whole = sets_[round.sets[own.size()]];
+    std::vector<ClipPair>& clips = own.emplace_back(whole).clips;
+    clips.clear();
+    for (std::size_t i = 0; i < owners.size(); ++i) {
+      if (owners[i] == process) clips.push_back(whole.clips[i]);
+    }
+    passes += 2 * clips.size();
+  }
+  const ClipDone clip_done = [&] {
+    progress(static_cast<double>(++done) / static_cast<double>(passes));
+  };
+  QuietWork quiet;
+  EvaluationOptions options = options_for(round);
+  std::vector<SetShare> shares(own.size());
+  std::vector<std::vector<ClipPair>> pairs(own.size());
+  std::optional<SetUpscaler> upscaler;
+  for (std::size_t n = 0; n < own.size(); ++n) {
+    const Set& set = own[n];
+    SetShare& share = shares[n];
+    share.problem = find_changed_clip(set.files);
+    if (!share.problem.empty() || set.clips.empty()) continue;
+    const std::filesystem::path folder = folder_of(round) / set.name;
+    rename_earlier_clips(set, folder);
+    // `upscale` refuses to replace a damaged clip, since it cannot tell who wrote that.
+    delete_outputs(set, folder);
+    share.problem = problem_of([&] {
+      if (!upscaler) upscaler.emplace(make_model(), job_.model, options);
+      UpscaledSet upscaled = upscaler->upscale(set, folder, /*resume=*/false, clip_done);
+      share = {.notes = std::move(upscaled.notes), .downscaled = upscaled.downscaled};
+      pairs[n] = std::move(upscaled.pairs);
+    });
+    // The clips of a failed set are useless, and may fill the disk that the other sets need.
+    if (!share.problem.empty()) {
+      delete_outputs(set, folder);
+    } else {
+      share.problem = first_problem(pairs[n]);
+      share.is_clip_at_fault = !share.problem.empty();
+    }
+  }
+  upscaler.reset();  // This frees the model before the metrics' networks are loaded.
+  for (std::size_t n = 0; n < own.size(); ++n) {
+    if (!shares[n].problem.empty() || pairs[n].empty()) continue;
+    options.metrics.clear();
+    for (const Metric& metric : own[n].metrics) options.metrics.push_back(metric.name);
+    shares[n].problem =
+        problem_of([&] { shares[n].evaluation = evaluate(pairs[n], options, clip_done); });
+  }
+  return {std::move(shares), std::move(quiet.warnings)};
+}
+
+std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::combine(const Round& round,
+                                                                    std::vector<Share> shares) {
+  std::vector<Scores> all;
   {
     QuietWork quiet;
-    std::vector<UpscaledSet> upscaled(indices.size());
-    std::optional<SetUpscaler> upscaler(std::in_place, make_model(), job_.model, options_);
-    const infer::ModelRecord model = upscaler->identity();
-    for (std::size_t n = 0; n < indices.size(); ++n) {
-      const Set& set = sets_[indices[n]];
-      all[n].problem = find_changed_clip(set.files);
-      if (!all[n].problem.empty()) continue;
-      const std::filesystem::path folder = job_.output / set.name;
-      const auto delete_outputs = [&] {
-        for (const ClipPair& clip : set.clips) delete_output(clip, folder);
-      };
-      rename_earlier_clips(set, folder);
-      // `upscale` refuses to replace a damaged clip, since it cannot tell who wrote that.
-      delete_outputs();
-      all[n].problem = problem_of(
-          [&] { upscaled[n] = upscaler->upscale(set, folder, /*resume=*/false, clip_done); });
-      // The clips of a failed set are useless, and may fill the disk that the other sets need.
-      if (!all[n].problem.empty()) {
-        delete_outputs();
-      } else if (const std::string problem = first_problem(upscaled[n].pairs); !problem.empty()) {
-        all[n] = {.problem = problem, .is_clip_at_fault = true};
+    for (const std::vector<int>& owners : deal(round)) {
+      const Set& set = sets_[round.sets[all.size()]];
+      std::vector<SetShare> parts;
+      parts.reserve(shares.size());
+      for (Share& share : shares) parts.push_back(std::move(share.sets.at(all.size())));
+      if (round.is_baseline) {
+        std::error_code error;  // If this round fails, outdated scores must not remain.
+        remove(folder_of(round) / (set.name + ".json"), error);
+        delete_outputs(set, folder_of(round) / set.name);
+        remove_empty_folders(set, folder_of(round) / set.name);
+      }
+      try {
+        all.push_back(
+            finish(round, set, join_shares(std::move(parts), owners, options_.protocol.decimals)));
+      } catch (const std::exception& error) {
+        all.push_back({.problem = error.what()});  // such as a full disk
       }
     }
-    upscaler.reset();  // This frees the model before the metrics' networks are loaded.
-    for (std::size_t n = 0; n < indices.size(); ++n) {
-      if (!all[n].problem.empty()) continue;
-      const std::string problem = problem_of(
-          [&] { all[n] = score(sets_[indices[n]], std::move(upscaled[n]), model, clip_done); });
-      if (!problem.empty()) all[n].problem = problem;
-    }
-    warnings = std::move(quiet.warnings);
+    shares.push_back({.warnings = std::move(quiet.warnings)});
   }
-  progress.update(clips);
-  progress.finish();
-  for (const std::string& warning : warnings) {
-    if (logged_warnings_.insert(warning).second) log::warn("evaluation: {}", warning);
+  for (const Share& share : shares) {
+    for (const std::string& warning : share.warnings) {
+      if (logged_warnings_.insert(warning).second) log::warn("evaluation: {}", warning);
+    }
   }
   return all;
 }
 
-RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet upscaled,
-                                                     const infer::ModelRecord& model,
-                                                     const ClipDone& clip_done) const {
-  EvaluationOptions options = options_;
-  options.checked = CheckedClips::none;  // `plan` has checked the LQ clips.
-  options.metrics.clear();
-  for (const Metric& metric : set.metrics) options.metrics.push_back(metric.name);
-  const auto [scored, code] = score_set(set, std::move(upscaled), model, options, clip_done);
+std::optional<RepeatedEvaluation::Means> RepeatedEvaluation::stored_baseline(
+    const std::string& name, const Set& set) const try {
+  EvaluationResult stored = read_results(job_.output / name / (set.name + ".json"));
+  const auto is_stored = [&](const Metric& metric) {
+    return std::ranges::count(stored.metrics, metric.columns.front().key, &MetricInfo::key) > 0;
+  };
+  if (stored.versions[kSetIdentityKey] != set.identity) return std::nullopt;
+  return std::ranges::all_of(set.metrics, is_stored) ? std::optional(stored.means) : std::nullopt;
+} catch (const Error&) {
+  return std::nullopt;  // The file is missing or damaged, and the next round replaces it.
+}
+
+RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const Set& set,
+                                                      SetShare joined) const {
+  if (!joined.problem.empty()) {
+    return {.problem = joined.problem, .is_clip_at_fault = joined.is_clip_at_fault};
+  }
+  if (round.is_baseline) joined.evaluation.result.versions[kSetIdentityKey] = set.identity;
+  const auto [scored, code] =
+      complete_set_result(set, {{}, std::move(joined.notes), joined.downscaled},
+                          {options_for(round).method}, std::move(joined.evaluation));
   const EvaluationResult& result = scored.result;
   for (const std::string& note : scored.notes) {
     if (note != set.shift) log::warn("{}: {}", set.name, note);  // `list_sets` warns of a shift.
@@ -247,7 +360,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::score(const Set& set, UpscaledSet
     // The metric can never score this clip, like the warping error of a single frame.
     log::warn("{} gets no {}, because {}", set.name, column.key, problem);
   }
-  write_set_results(job_.output, scored);
+  write_set_results(folder_of(round), scored);
   const auto paper = std::ranges::find(result.published, "OASIS", &PublishedRow::method);
   if (paper != result.published.end() && set.has_dove_layout &&
       follows_published_protocol(result) && describe_other_clip_count(result).empty()) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,14 +13,19 @@
 #include "core/files/input_identity.h"
 #include "eval/metric.h"
 #include "eval/sets/model_evaluation.h"
+#include "eval/sets/set_share.h"
 
 namespace oasis::eval {
 
 /// Scores one model after another on the same clips, with the same tiles and chunks, by the steps
 /// of `evaluate_model`. A set gets either the means over all of its clips, or no score.
+///
+/// Several processes can share the work. Each has an instance and calls `score_share`, and one of
+/// them passes all shares to `combine`.
 class RepeatedEvaluation {
  public:
   using MakeModel = std::function<std::unique_ptr<model::ClipModel>()>;
+  using Means = std::map<std::string, double>;  ///< by `MetricInfo::key`
 
   struct Set : ListedSet {
     /// A hash of the clips' content, the frame range and the protocol. Scores are comparable if it
@@ -26,39 +33,67 @@ class RepeatedEvaluation {
     std::string identity = {};
     std::vector<Metric> metrics = {};  ///< those that this set allows; they only describe columns
     std::vector<InputIdentity> files = {};
+    std::vector<std::int64_t> sizes = {};  ///< the bytes of each upscaled clip, set by `plan`
+  };
+
+  struct Plan {
+    std::int64_t disk_bytes = 0;  ///< an upper bound on the size of the upscaled clips
+    /// The peak memory of one process, for upscaling or for the metrics, beyond the size of the
+    /// model's weights.
+    infer::MemoryNeed need = {};
+    /// A hash of the clips, tiles and chunks. Processes may share the work if it is equal.
+    std::string identity = {};
+  };
+
+  /// The evaluation of one model.
+  struct Round {
+    std::string name;  ///< stands for the model in the results files, such as "step 500"
+    /// The baseline's results go into the subfolder `name`, and its upscaled clips are not kept.
+    bool is_baseline = false;
+    std::vector<std::size_t> sets = {};  ///< indices into `sets()`
+    int processes = 1;
   };
 
   struct Scores {
-    std::map<std::string, double> means = {};  ///< by `MetricInfo::key`
-    /// The row of the OASIS paper, if these scores are comparable with it.
-    std::map<std::string, double> paper = {};
+    Means means = {};
+    Means paper = {};  ///< the row of the OASIS paper, if these scores are comparable with it
     std::string problem = {};       ///< why there are no means
     bool is_clip_at_fault = false;  ///< whether `problem` is that a clip cannot be read or scored
   };
 
-  /// Lists and decodes the clips, and checks the metrics' weights. Throws `oasis::Error` for
-  /// anything that would keep a set from being scored. Of `job.model`, the name is not used.
-  RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options);
+  /// Lists the clips, and checks the metrics' weights. With `checks_clips`, also decodes the clips.
+  /// Throws `oasis::Error` for anything that would keep a set from being scored. Of `job.model`,
+  /// the name is not used.
+  RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options, bool checks_clips);
 
   const std::vector<Set>& sets() const { return sets_; }
-  /// The number of frames that `run` upscales for all sets.
+  /// The number of frames that one round upscales for all sets; 0 without `checks_clips`.
   std::int64_t frames() const { return frames_; }
 
-  /// Fixes the memory by which `run` chooses tiles and chunks, and logs them for `model`, which is
-  /// not run. Returns an upper bound on the bytes of the upscaled clips. Throws `oasis::Error`
-  /// (out_of_memory) if the clips cannot be upscaled within `budget`, and as `check_input` does.
-  std::int64_t plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
-                    const infer::MemoryBudget& budget);
+  /// Fixes the memory by which tiles and chunks are chosen, and logs them for `model`, which is not
+  /// run. Throws `oasis::Error` (out_of_memory) if the clips cannot be upscaled within `budget`,
+  /// and as `check_input` does.
+  Plan plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
+            const infer::MemoryBudget& budget);
 
-  /// Scores a model on the sets with these indices, and replaces their files in `job.output`.
-  /// `name` stands for the model in those files. Shows one line of progress. Throws on a signal,
-  /// or if the model cannot be made. Any other failure becomes the `problem` of its set.
-  std::vector<Scores> run(const MakeModel& make_model, const std::string& name,
-                          const std::vector<std::size_t>& indices);
+  /// Upscales and scores the clips of `process`, and reports the finished fraction to `progress`.
+  /// Throws on a signal. Any other failure becomes the `problem` of its set.
+  Share score_share(const MakeModel& make_model, const Round& round, int process,
+                    const std::function<void(double)>& progress) const;
+  /// Returns the scores of the round's sets, and replaces their results files. `shares` is in the
+  /// order of the processes.
+  std::vector<Scores> combine(const Round& round, std::vector<Share> shares);
+
+  /// Reads the means that the baseline round `name` has stored. Returns nothing if they are
+  /// missing, lack a metric, or are from other clips, frames or another protocol.
+  std::optional<Means> stored_baseline(const std::string& name, const Set& set) const;
 
  private:
-  Scores score(const Set& set, UpscaledSet upscaled, const infer::ModelRecord& model,
-               const ClipDone& clip_done) const;
+  /// Returns the process of each clip, for each set of the round.
+  std::vector<std::vector<int>> deal(const Round& round) const;
+  std::filesystem::path folder_of(const Round& round) const;
+  EvaluationOptions options_for(const Round& round) const;
+  Scores finish(const Round& round, const Set& set, SetShare joined) const;
 
   ModelEvaluation job_;
   EvaluationOptions options_;

@@ -21,6 +21,10 @@ std::string to_csv(const std::vector<SetResult>& sets);
 /// Returns JSON whose key `sets` lists each result, with the fields `set` and `notes` added.
 std::string to_json(const std::vector<SetResult>& sets);
 
+/// Reads the text that `to_json` has made of one result in this release. For files, use
+/// `read_results`.
+EvaluationResult parse_results(const std::string& text);
+
 /// The metrics that at least one set has a mean of, in the order of the tables.
 std::vector<MetricInfo> measured_metrics(const std::vector<SetResult>& sets);
 

@@ -30,6 +30,7 @@ std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, 
     config.metrics = fmt::to_string(fmt::join(one_or_more(node, "metrics"), ","));
   config.protocol = node.text("protocol", config.protocol);
   config.frames = node.text("frames", "");
+  config.flow = node.choice<std::string>("flow", {{"raft", "raft"}, {"dis", "dis"}}, "");
   node.reject_unknown();
   return config;
 }

@@ -81,6 +81,19 @@ std::vector<std::int64_t> Comm::all_gather(std::int64_t number) {
   return {first, first + all.numel()};
 }
 
+std::vector<std::string> Comm::all_gather_text(const std::string& text) {
+  const std::vector<std::int64_t> lengths = all_gather(std::ssize(text));
+  const at::Tensor padded = at::full({std::ranges::max(lengths) + 1}, 0, at::kByte);
+  text.copy(static_cast<char*>(padded.data_ptr()), text.size());
+  const at::Tensor all = all_gather(padded);
+  std::vector<std::string> texts;
+  for (const char* next = static_cast<const char*>(all.const_data_ptr()); const auto n : lengths) {
+    texts.emplace_back(next, n);
+    next += padded.numel();
+  }
+  return texts;
+}
+
 void Comm::barrier() {
   if (group_) guarded([&] { return group_->barrier()->wait(); });
 }

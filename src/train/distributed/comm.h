@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <cstdint>
+#include <string>
 #include <torch/csrc/distributed/c10d/Backend.hpp>
 #include <torch/csrc/distributed/c10d/Store.hpp>
 #include <vector>
@@ -35,6 +36,8 @@ class Comm {
   at::Tensor all_gather(const at::Tensor& piece);
   /// The numbers that the ranks give, in their order, the same everywhere.
   std::vector<std::int64_t> all_gather(std::int64_t number);
+  /// The same for texts of any length. The group must be one for the CPU.
+  std::vector<std::string> all_gather_text(const std::string& text);
   /// Returns when all ranks have called it.
   void barrier();
 

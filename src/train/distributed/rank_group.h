@@ -59,6 +59,10 @@ class RankGroup {
   std::shared_ptr<Comm> collectives(c10::Device device,
                                     std::chrono::seconds deadline = std::chrono::minutes(5));
 
+  /// The collective operations for data on the CPU, over Gloo. A rank can wait in them for hours,
+  /// whereas LibTorch may abort a process that waits in NCCL.
+  Comm host_collectives() const { return Comm(group_); }
+
  private:
   Placement placement_;
   c10::intrusive_ptr<c10d::Store> store_;

@@ -353,7 +353,9 @@ void OasisRun::check(const TrainConfig& config, c10::Device device, int world) c
 PlannedModel OasisRun::report_plan(const TrainConfig& config, c10::Device device, int world,
                                    const Extensions& /*extensions*/) const {
   require_trainable_start(config, world);
-  log::info("{}", describe_vram(config, world, terminal::width(terminal::Stream::err)));
+  const std::string table =
+      describe_vram(config, device, world, terminal::width(terminal::Stream::err));
+  if (!table.empty()) log::info("{}", table);
   require_training_room(config, device, world);
   const model::ModelDescription start = describe_start(config);
   if (device.is_cpu() && config.recompute == Recompute::automatic) {
@@ -381,8 +383,11 @@ EvaluationNeeds OasisRun::evaluation_needs(const TrainConfig& config,
           }};
 }
 
-std::string OasisRun::describe_vram(const TrainConfig& config, int world, std::size_t width) const {
-  return "estimated VRAM per GPU:\n" + describe_cards(describe_start(config), config, world, width);
+std::string OasisRun::describe_vram(const TrainConfig& config, c10::Device device, int world,
+                                    std::size_t width) const {
+  const model::ModelDescription start = describe_start(config);
+  if (!shows_cards(start, config, device)) return {};
+  return "estimated VRAM per GPU:\n" + describe_cards(start, config, world, width);
 }
 
 double OasisRun::cpu_days(const TrainConfig& config) const {

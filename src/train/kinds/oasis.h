@@ -54,7 +54,8 @@ class OasisRun : public RunKind {
   }
   EvaluationNeeds evaluation_needs(const TrainConfig& config, const model::LoadOptions& options,
                                    int world) const override;
-  std::string describe_vram(const TrainConfig& config, int world, std::size_t width) const override;
+  std::string describe_vram(const TrainConfig& config, c10::Device device, int world,
+                            std::size_t width) const override;
   double cpu_days(const TrainConfig& config) const override;
 
   std::vector<std::string> resume_conflicts(const TrainConfig& config,

@@ -116,8 +116,8 @@ class RunKind {
     return {};
   }
   /// Returns the table of estimated VRAM for a terminal of `width` columns, or an empty string.
-  virtual std::string describe_vram(const TrainConfig& /*config*/, int /*world*/,
-                                    std::size_t /*width*/) const {
+  virtual std::string describe_vram(const TrainConfig& /*config*/, c10::Device /*device*/,
+                                    int /*world*/, std::size_t /*width*/) const {
     return {};
   }
   /// A lower bound on the days that the run takes on a CPU.

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "train/models/trainable_model.h"
 #include "trainable/run_facts.h"
@@ -13,7 +14,7 @@ namespace oasis::train {
 using SetScores = std::map<std::string, ModelScore>;
 
 /// The training loop's interface to the test sets of the configuration's `evaluation:` section.
-/// Only rank 0 has an instance.
+/// Every rank has an instance, and must call `plan` and `score`. Only rank 0 learns the scores.
 class TestSets {
  public:
   virtual ~TestSets() = default;
@@ -26,14 +27,20 @@ class TestSets {
   /// The number of frames that one evaluation of all test sets upscales.
   virtual std::int64_t frames() const = 0;
 
-  /// Whether `record` already has the score of every test set and metric for `step`.
-  virtual bool are_scored(const ValidationRecord& record, std::int64_t step) const = 0;
+  /// Whether `record` already has the score of every test set and metric for `step`, and bicubic's
+  /// scores are stored. All ranks must call this, and get the answer of rank 0.
+  virtual bool are_scored(const ValidationRecord& record, std::int64_t step) = 0;
 
-  /// Evaluates the model on each test set that has no scores for `step` in `record`. A set that
-  /// fails gets a warning and no score. On SIGINT or SIGTERM, returns early. At step 0, a signal
-  /// or a clip that cannot be scored throws `oasis::Error` instead.
+  /// Evaluates the model on each test set that has no scores for `step` in `record`, and before
+  /// that bicubic, unless its scores are stored. A set that fails gets a warning and no score. On
+  /// SIGINT or SIGTERM, returns early. At step 0, a signal or a clip that cannot be scored throws
+  /// `oasis::Error` instead.
   virtual SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                           const ValidationRecord& record) = 0;
+
+  /// Returns sentences that compare the final model's scores, those of `step`, with bicubic's.
+  virtual std::vector<std::string> compare_with_bicubic(const ValidationRecord& record,
+                                                        std::int64_t step) const = 0;
 
   /// The scores of the start model (the weights from which training begins).
   SetScores of_start;

@@ -125,7 +125,8 @@ void TrainStep::use_training_weights() {
 MakeUpscaler TrainStep::result_upscaler() {
   const UpscalerFrom& build = objective_.upscaler_from();
   if (!build) return make_upscaler();
-  return std::bind_front(build, optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master"));
+  return std::bind_front(build, optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master",
+                                                  /*everywhere=*/true));
 }
 
 TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t decoded,

@@ -53,8 +53,7 @@ class TrainStep {
   void use_result_weights();
   void use_training_weights();
   /// Returns a factory of upscalers that behave like the model saved at this step. All ranks must
-  /// call this. Use the factory only on rank 0, between `use_result_weights` and
-  /// `use_training_weights`.
+  /// call this. Use the factory only between `use_result_weights` and `use_training_weights`.
   MakeUpscaler result_upscaler();
 
   /// Starts to prefetch the samples that follow `steps_done` steps.

@@ -113,12 +113,12 @@ bool Trainer::Loop::resume() {
 }
 
 void Trainer::Loop::begin() {
+  const std::int64_t clip_bytes = validator_.plan_evaluation(training_);
   if (comm_->rank() == 0) {
     keep_finished_work(config_.output, state_.step);
     std::size_t shard_bytes = 0;
     for (const auto& item : training_.optimizer().shard()) shard_bytes += item.second.nbytes();
-    report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world(),
-                     validator_.plan_evaluation(training_));
+    report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world(), clip_bytes);
     reporter_.begin(state_.step, [this](const std::string& name, double value) {
       return validator_.will_repeat(state_.step, name, value);
     });

@@ -11,6 +11,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/kinds/run_kind.h"
+#include "train/loop/buffer_snapshot.h"
 #include "train/loop/isolated_pass.h"
 #include "train/loop/write_model.h"
 #include "train/run/failure_of.h"
@@ -124,14 +125,14 @@ std::int64_t Validator::plan_evaluation(TrainStep& training) {
 }
 
 bool Validator::lacks_evaluation(std::int64_t step) const {
-  if (!config_.evaluation) return false;
-  return comm_.all_gather(test_sets_ && !test_sets_->are_scored(record_, step) ? 1 : 0).front() ==
-         1;
+  return test_sets_ && !test_sets_->are_scored(record_, step);
 }
 
 SetScores Validator::score_test_sets(TrainStep& training, const MakeUpscaler& make_model,
                                      std::int64_t step) {
   const IsolatedPass isolated(training.model(), training.device());
+  // Rank 0's buffers are those that are saved. `isolated` gives each rank its own back.
+  BufferSnapshot(training.model().stored_buffers(), training.device()).broadcast(comm_);
   return test_sets_->score(make_model, step, record_);
 }
 
@@ -196,6 +197,7 @@ bool Validator::make_way_for(const ModelScore& candidate) const {
 RunScores Validator::scores(std::int64_t step) const {
   const auto [start, latest, same_set_since] = selecting_history();
   RunScores all{start, read_score(best_)};
+  if (test_sets_) all.against_bicubic = test_sets_->compare_with_bicubic(record_, step);
   if (latest && latest->step == step && latest->merits.contains(metric_)) {
     all.last = latest;
     all.last->metric = metric_;

@@ -26,8 +26,8 @@ using Validation = std::function<ValidationResult(TrainableModel& model, std::in
 /// same calls, but only rank 0 knows the scores.
 class Validator {
  public:
-  /// `validation` is empty if the run does not validate. `test_sets` is null except on rank 0 of a
-  /// run with an `evaluation:` section.
+  /// `validation` is empty if the run does not validate. `test_sets` is null unless the run has an
+  /// `evaluation:` section.
   Validator(const TrainConfig& config, Comm& comm, Validation validation,
             std::shared_ptr<TestSets> test_sets);
 

@@ -4,7 +4,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 #include <regex>
+#include <sstream>
 #include <utility>
 
 #include "catalogue/saved_runs.h"
@@ -13,11 +15,15 @@
 #include "core/gpu_memory.h"
 #include "core/interrupt.h"
 #include "core/precision.h"
+#include "core/progress.h"
+#include "core/quiet_work.h"
 #include "core/terminal.h"
 #include "core/uncounted_work.h"
+#include "model/bicubic/bicubic_model.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
 #include "train/kinds/run_kind.h"
+#include "train/media/scoring_ranks.h"
 #include "train/run/failure_of.h"
 #include "train/training_plan.h"
 #include "trainable/run_record.h"
@@ -26,6 +32,9 @@ namespace oasis::train {
 namespace {
 
 using EvaluatedSet = eval::RepeatedEvaluation::Set;
+
+/// The baseline's name in the log, and its subfolder of `evaluation/`.
+constexpr const char* kBicubic = "bicubic";
 
 /// Replaces the options of oasis-eval in an error message with the matching keys of a training
 /// configuration, such as `--metrics` with `evaluation.metrics`.
@@ -39,13 +48,15 @@ std::string with_key_names(std::string message) {
   return message;
 }
 
-eval::RepeatedEvaluation make_evaluator(const TrainConfig& config) try {
+std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& config,
+                                                         bool checks_clips) try {
   eval::ModelEvaluation job;
   job.model.scene.color_fix = "none";  // the default of oasis-eval
   job.datasets = config.evaluation->datasets;
   job.output = config.output / "evaluation";
   job.check_content = config.data.check_content.value_or(true);
-  return {job, evaluation_options(*config.evaluation)};
+  return std::make_unique<eval::RepeatedEvaluation>(job, evaluation_options(*config.evaluation),
+                                                    checks_clips);
 } catch (const Error& error) {
   throw Error(error.code(), with_key_names(error.what()));
 }
@@ -55,23 +66,29 @@ std::string score_name(const EvaluatedSet& set, const std::string& key) {
   return utf8_name(set.name + "/" + key);
 }
 
+/// Returns the column that stands for a metric. The paper reports DOVER without antialiasing.
+const eval::MetricInfo& main_column(const eval::Metric& metric) {
+  const bool has_both = metric.columns.back().key == eval::kDoverNoAntialias;
+  return has_both ? metric.columns.back() : metric.columns.front();
+}
+
 /// Logs the main score of each metric. A narrow terminal gets shorter names and fewer digits.
-void log_scores(const EvaluatedSet& set, std::int64_t step,
+void log_scores(const EvaluatedSet& set, const std::string& model,
                 const std::map<std::string, double>& means) {
   std::vector<std::string> full, brief;
   for (const eval::Metric& metric : set.metrics) {
-    // The paper reports DOVER without antialiasing.
-    const bool has_both = metric.columns.back().key == eval::kDoverNoAntialias;
-    const eval::MetricInfo& column = has_both ? metric.columns.back() : metric.columns.front();
+    const eval::MetricInfo& column = main_column(metric);
     const std::string& key = column.key;
     if (!means.contains(key)) continue;
-    if (has_both) full.push_back(fmt::format("dover {:.{}f}", means.at("dover"), column.decimals));
+    if (key == eval::kDoverNoAntialias) {
+      full.push_back(fmt::format("dover {:.{}f}", means.at("dover"), column.decimals));
+    }
     full.push_back(fmt::format("{} {:.{}f}", key, means.at(key), column.decimals));
     brief.push_back(fmt::format("{} {:.{}f}",
                                 key == "psnr_rgb" || key == "ssim_y" ? key.substr(0, 4) : key,
                                 means.at(key), std::max(2, column.decimals - 1)));
   }
-  const std::string line = fmt::format("step {}: {}: {}", step, set.name, fmt::join(full, ", "));
+  const std::string line = fmt::format("{}: {}: {}", model, set.name, fmt::join(full, ", "));
   const std::size_t width = terminal::width(terminal::Stream::err);
   const bool fits = width == 0 || terminal::columns(line) <= width;
   log::info("{}", fits ? line : fmt::format("{}: {}", set.name, fmt::join(brief, " ")));
@@ -82,22 +99,28 @@ void log_scores(const EvaluatedSet& set, std::int64_t step,
 eval::EvaluationOptions evaluation_options(const EvaluationConfig& config) try {
   eval::EvaluationOptions options;
   options.metrics = eval::select_metrics(config.metrics);
-  options.protocol = eval::load_protocol(config.protocol);
+  std::vector<std::string> changes;
+  if (!config.flow.empty()) changes.push_back("ewarp.flow=" + config.flow);
+  options.protocol = eval::load_protocol(config.protocol, changes);
+  options.deviations = eval::deviations(eval::load_protocol(config.protocol), options.protocol);
   options.pictures = false;
   if (config.frames.empty()) return options;
   options.frames = media::parse_frame_range(config.frames);
-  options.deviations = {fmt::format("frames {} only", config.frames)};
+  options.deviations.push_back(fmt::format("frames {} only", config.frames));
   return options;
 } catch (const Error& error) {
   throw Error(error.code(), with_key_names(error.what()));
 }
 
-RunEvaluation::RunEvaluation(const TrainConfig& config)
-    : output_(config.output),
-      best_metric_(config.best.set_score),
-      evaluator_(make_evaluator(config)) {
+RunEvaluation::RunEvaluation(const TrainConfig& config, Comm comm)
+    : output_(config.output), best_metric_(config.best.set_score), comm_(std::move(comm)) {
+  if (comm_.rank() != 0) {
+    try_to_take_part([&] { evaluator_ = make_evaluator(config, /*checks_clips=*/false); });
+    return;
+  }
+  evaluator_ = make_evaluator(config, /*checks_clips=*/true);
   std::vector<std::string> names;
-  for (const EvaluatedSet& set : evaluator_.sets()) {
+  for (const EvaluatedSet& set : reported_sets()) {
     if (set.name.find_first_of(",\"\n") != std::string::npos) {
       throw Error(
           ExitCode::usage,
@@ -121,23 +144,54 @@ void RunEvaluation::prepare(const TrainConfig& config, c10::Device device, int w
   if (needs_.outline) plan(needs_.outline);
 }
 
-std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
-  if (disk_bytes_) return *disk_bytes_;
+void RunEvaluation::try_to_take_part(const std::function<void()>& work) {
+  const std::string problem = failure_of([&] {
+    const QuietWork reported_by_rank_0;
+    work();
+  });
+  if (problem.empty()) return;
+  throw_if_interrupted();
+  log::warn("rank {} leaves the test sets to the other ranks: {}", comm_.rank(),
+            with_key_names(problem));
+  evaluator_.reset();
+}
+
+infer::MemoryBudget RunEvaluation::free_memory(std::int64_t on_device, std::int64_t on_host) const {
   const c10::Device device = loading_.device;
   infer::MemoryBudget budget = infer::measure_budget({at::kCPU});
   if (device.is_cuda()) {
     const FreeVram vram = free_vram(device);
     budget = {.kind = infer::MemoryBudget::Kind::gpu,
               .device = TrainingRoom::usable_vram(vram.free, vram.total),
-              .host = budget.device - needs_.held_on_host,
+              .host = budget.device - on_host,
               .shared = vram.shared};
   }
-  const std::int64_t free = budget.device - needs_.held_on_device -
-                            (!device.is_cuda() || budget.shared ? needs_.held_on_host : 0);
   budget.weights = needs_.weight_copy_bytes;
-  budget.device = free - needs_.weight_copy_bytes;
+  budget.device -= budget.weights + on_device + (!device.is_cuda() || budget.shared ? on_host : 0);
+  return budget;
+}
+
+std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
+  if (plan_) return plan_->disk_bytes;
+  // All ranks plan with the memory of rank 0, so that they choose the same tiles and chunks.
+  infer::MemoryBudget budget = free_memory(needs_.held_on_device, needs_.held_on_host);
+  budget.device = comm_.all_gather(budget.device).front();
+  budget.host = comm_.all_gather(budget.host).front();
+  Evaluator::Plan own = comm_.rank() == 0 ? plan_or_refuse(make_model, budget) : Evaluator::Plan();
+  const std::string identity = comm_.all_gather_text(own.identity).front();
+  if (comm_.rank() != 0 && evaluator_) {
+    try_to_take_part([&] {
+      own = plan_or_refuse(make_model, budget);
+      if (own.identity != identity) throw Error("its clips or tiles differ from those of rank 0");
+    });
+  }
+  return plan_.emplace(std::move(own)).disk_bytes;
+}
+
+RunEvaluation::Evaluator::Plan RunEvaluation::plan_or_refuse(const MakeUpscaler& make_model,
+                                                             const infer::MemoryBudget& budget) {
   try {
-    return disk_bytes_.emplace(evaluator_.plan(make_model(), device, budget));
+    return evaluator_->plan(make_model(), loading_.device, budget);
   } catch (const Error& error) {
     if (error.code() != ExitCode::out_of_memory) {
       throw Error(error.code(), with_key_names(error.what()));
@@ -148,7 +202,7 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
       fmt::format("the evaluation does not fit: {} are free between steps, for {}the clips. Set "
                   "evaluation=off, and score the checkpoints on another device with oasis-eval "
                   "--model {} --dataset SET --output FOLDER",
-                  format_size(std::max<std::int64_t>(free, 0)),
+                  format_size(std::max<std::int64_t>(budget.device + budget.weights, 0)),
                   needs_.weight_copy_bytes > 0 ? fmt::format("a copy of the model ({}) and ",
                                                              format_size(needs_.weight_copy_bytes))
                                                : "",
@@ -156,18 +210,35 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
 }
 
 void RunEvaluation::score_start(const std::filesystem::path& start) {
+  // If `start` names a run that is still training, the ranks could find different checkpoints.
+  const bool has_start = comm_.rank() == 0 && !start.empty();
+  const std::filesystem::path found =
+      comm_.all_gather_text(has_start ? catalogue::model_at(start).path.string() : "").front();
+  if (found.empty()) return;
   const MakeUpscaler load = [&] {
-    const model::ModelFolder folder = catalogue::model_at(start);
+    const model::ModelFolder folder = catalogue::model_at(has_start ? start : found);
     return family_of(folder).open(folder, loading_);
   };
   plan(load);
   of_start = score(load, 0, {});
 }
 
+std::span<const EvaluatedSet> RunEvaluation::reported_sets() const {
+  return comm_.rank() == 0 ? evaluator_->sets() : std::span<const EvaluatedSet>();
+}
+
+std::vector<std::size_t> RunEvaluation::sets_without_bicubic() const {
+  std::vector<std::size_t> indices;
+  for (std::size_t i = 0; i < reported_sets().size(); ++i) {
+    if (!evaluator_->stored_baseline(kBicubic, reported_sets()[i])) indices.push_back(i);
+  }
+  return indices;
+}
+
 std::vector<std::size_t> RunEvaluation::unscored_sets(const ValidationRecord& record,
                                                       std::int64_t step) const {
   std::vector<std::size_t> indices;
-  for (std::size_t i = 0; const EvaluatedSet& set : evaluator_.sets()) {
+  for (std::size_t i = 0; const EvaluatedSet& set : reported_sets()) {
     const std::optional<ModelScore> latest = record.of_set(utf8_name(set.name)).latest;
     const auto is_scored = [&](const eval::Metric& metric) {
       return latest && latest->step == step && latest->set.identity == set.identity &&
@@ -179,38 +250,113 @@ std::vector<std::size_t> RunEvaluation::unscored_sets(const ValidationRecord& re
   return indices;
 }
 
-bool RunEvaluation::are_scored(const ValidationRecord& record, std::int64_t step) const {
-  return unscored_sets(record, step).empty();
+bool RunEvaluation::are_scored(const ValidationRecord& record, std::int64_t step) {
+  const bool is_complete = unscored_sets(record, step).empty() && sets_without_bicubic().empty();
+  return comm_.all_gather(is_complete ? 1 : 0).front() == 1;
+}
+
+void RunEvaluation::claim_memory() {
+  const infer::MemoryBudget own = free_memory();
+  const infer::MemoryNeed need = plan_.value_or(Evaluator::Plan()).need;
+  const std::vector<int> before =
+      std::exchange(scoring_ranks_, choose_scoring_ranks(comm_, evaluator_ != nullptr, need, own));
+  if (std::ssize(scoring_ranks_) != (before.empty() ? comm_.world() : std::ssize(before))) {
+    const bool is_short = std::ssize(scoring_ranks_) < comm_.world();
+    log::info("evaluating on {} of {} ranks{}", scoring_ranks_.size(), comm_.world(),
+              is_short ? ": the others lack the memory or the files" : "");
+  }
+  if (!loading_.device.is_cuda()) return;
+  // LibTorch's cache would grow into the VRAM that training keeps free. The evaluation may use
+  // that reserve only if its plan needs it.
+  claim_gpu_memory(loading_.device,
+                   own.weights + std::max(own.device, need.device + own.margin(need)));
+}
+
+std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round round,
+                                                             const MakeUpscaler& make_model,
+                                                             std::int64_t step) {
+  std::istringstream indices(
+      comm_.all_gather_text(fmt::to_string(fmt::join(round.sets, " "))).front());
+  round.sets.assign(std::istream_iterator<std::size_t>(indices), {});
+  if (round.sets.empty()) return RoundScores();
+  round.processes = static_cast<int>(scoring_ranks_.size());
+
+  std::int64_t clips = 0;
+  if (evaluator_) {
+    for (const std::size_t i : round.sets) clips += std::ssize(evaluator_->sets()[i].clips);
+  }
+  Progress progress("evaluating " + round.name, "clips", clips);
+  // The ranks have about equal work, so rank 0's progress stands for that of all.
+  const auto show = [&](double done) {
+    progress.update(
+        std::min(static_cast<std::int64_t>(done * static_cast<double>(clips)), clips - 1));
+  };
+  std::string own;  // It stays empty if this rank does not finish its clips.
+  const auto place = std::ranges::find(scoring_ranks_, comm_.rank()) - scoring_ranks_.begin();
+  const std::string failure = place == round.processes ? "" : failure_of([&] {
+    eval::Share share = evaluator_->score_share(make_model, round, static_cast<int>(place), show);
+    for (eval::SetShare& set : share.sets) {
+      if (comm_.world() > 1 && !set.problem.empty()) {
+        set.problem = fmt::format("rank {}: {}", comm_.rank(), set.problem);
+      }
+    }
+    own = encode_share(share);
+  });
+  // If a signal interrupted the start model's evaluation, exit now. There is nothing to save yet,
+  // and a run resumed from a later step would never evaluate the start model.
+  if (step == 0) throw_if_interrupted();
+  if (!failure.empty() && pending_signal() == 0) {
+    log::warn("{} is not evaluated, and training continues: {}", round.name,
+              with_key_names(failure));
+  }
+  const std::vector<std::string> texts = comm_.all_gather_text(own);
+  if (std::ranges::any_of(scoring_ranks_, [&](int rank) { return texts[rank].empty(); })) {
+    return std::nullopt;
+  }
+  if (comm_.rank() != 0) return RoundScores();
+  progress.update(clips);
+  progress.finish();
+
+  std::vector<eval::Share> shares;
+  shares.reserve(scoring_ranks_.size());
+  for (const int rank : scoring_ranks_) shares.push_back(eval::decode_share(texts[rank]));
+  RoundScores scored;
+  const std::vector<Evaluator::Scores> all = evaluator_->combine(round, std::move(shares));
+  for (std::size_t n = 0; n < all.size(); ++n) {
+    const Evaluator::Scores& scores = all[n];
+    const EvaluatedSet& set = reported_sets()[round.sets[n]];
+    const std::string problem = with_key_names(scores.problem);
+    if (step == 0 && scores.is_clip_at_fault) {
+      throw Error(ExitCode::unreadable_input, "evaluation.datasets: " + problem);
+    }
+    if (!problem.empty()) {
+      log::warn("{}: {} gets no score: {}", round.name, set.name, problem);
+      continue;
+    }
+    log_scores(set, round.name, scores.means);
+    scored[round.sets[n]] = scores;
+  }
+  return scored;
 }
 
 SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step,
                                const ValidationRecord& record) {
   const UncountedWork not_training;
-  const std::vector<std::size_t> indices = unscored_sets(record, step);
-  std::vector<eval::RepeatedEvaluation::Scores> results;
-  const std::string problem = failure_of([&] {
-    if (loading_.device.is_cuda()) claim_gpu_memory(loading_.device);
-    results = evaluator_.run(make_model, fmt::format("step {}", step), indices);
-  });
-  release_memory(loading_.device);
-  // If a signal interrupted the start model's evaluation, exit now. There is nothing to save yet,
-  // and a run resumed from a later step would never evaluate the start model.
-  if (step == 0) throw_if_interrupted();
-  if (!problem.empty() && pending_signal() == 0) {
-    log::warn("step {} is not evaluated, and training continues: {}", step,
-              with_key_names(problem));
+  claim_memory();
+  const MakeUpscaler bicubic = [&] {
+    return std::make_unique<model::BicubicModel>(loading_.device);
+  };
+  std::optional<RoundScores> results =
+      run({.name = kBicubic, .is_baseline = true, .sets = sets_without_bicubic()}, bicubic, step);
+  if (results) {
+    results = run({.name = fmt::format("step {}", step), .sets = unscored_sets(record, step)},
+                  make_model, step);
   }
+  release_memory(loading_.device);
   SetScores scores;
-  for (std::size_t n = 0; n < results.size(); ++n) {
-    const EvaluatedSet& set = evaluator_.sets()[indices[n]];
-    const auto& [means, paper, failure, is_clip_at_fault] = results[n];
-    if (step == 0 && is_clip_at_fault) {
-      throw Error(ExitCode::unreadable_input, "evaluation.datasets: " + with_key_names(failure));
-    }
-    if (!failure.empty()) {
-      log::warn("step {}: {} gets no score: {}", step, set.name, with_key_names(failure));
-      continue;
-    }
+  for (const auto& [index, result] : results.value_or(RoundScores())) {
+    const EvaluatedSet& set = reported_sets()[index];
+    const Evaluator::Means& means = result.means;
     ModelScore& score = scores[utf8_name(set.name)];
     score = {.step = step, .metric = best_metric_, .weight = 1, .set = {.identity = set.identity}};
     for (const eval::Metric& metric : set.metrics) {
@@ -221,14 +367,39 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
         score.merits[name] = column.higher_is_better ? value : -value;
       }
     }
-    log_scores(set, step, means);
-    update_run_record(output_, [&set, &row = paper](RunRecord& run) {
+    update_run_record(output_, [&set, &row = result.paper](RunRecord& run) {
       const std::string prefix = "evaluation/" + score_name(set, "");
       std::erase_if(run.paper, [&](const auto& item) { return item.first.starts_with(prefix); });
       for (const auto& [key, value] : row) run.paper[prefix + key] = value;
     });
   }
   return scores;
+}
+
+std::vector<std::string> RunEvaluation::compare_with_bicubic(const ValidationRecord& record,
+                                                             std::int64_t step) const {
+  std::vector<std::string> lines;
+  for (const EvaluatedSet& set : reported_sets()) {
+    const std::optional<ModelScore> own = record.of_set(utf8_name(set.name)).latest;
+    const std::optional<Evaluator::Means> bicubic = evaluator_->stored_baseline(kBicubic, set);
+    if (!bicubic || !own || own->step != step || own->set.identity != set.identity) continue;
+    std::map<std::string, std::vector<std::string>> by_outcome;
+    for (const eval::Metric& metric : set.metrics) {
+      const eval::MetricInfo& column = main_column(metric);
+      const std::string name = score_name(set, column.key);
+      if (!own->values.contains(name) || !bicubic->contains(column.key)) continue;
+      const double change = own->values.at(name) - bicubic->at(column.key);
+      const double gain = column.higher_is_better ? change : -change;
+      const char* const unequal = gain > 0 ? "beats" : "trails";
+      by_outcome[gain == 0 ? "equals" : unequal].push_back(
+          fmt::format("{} {:+.{}f}", column.key, change, column.decimals));
+    }
+    for (const auto& [outcome, changes] : by_outcome) {
+      lines.push_back(fmt::format("{}: the final model {} bicubic: {}", set.name, outcome,
+                                  fmt::join(changes, ", ")));
+    }
+  }
+  return lines;
 }
 
 }  // namespace oasis::train

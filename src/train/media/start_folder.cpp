@@ -228,8 +228,8 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
   std::shared_ptr<RunEvaluation> evaluation;
   ranks.rank_0_first([&] {
-    if (config.evaluation && placement.rank == 0) {
-      evaluation = std::make_shared<RunEvaluation>(config);
+    if (config.evaluation) {
+      evaluation = std::make_shared<RunEvaluation>(config, ranks.host_collectives());
     }
     resume_layout(prepared);
     resume_held_out(prepared);
@@ -277,15 +277,16 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
     const auto route_heads = [&](const TrainConfig& run, std::int64_t samples) {
       return prepare_head_map(run, source, samples, device, warn);
     };
+    std::filesystem::path start;
     // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
     ranks.rank_0_first([&] {
-      std::filesystem::path start = config.kind->prepare_start(
+      start = config.kind->prepare_start(
           prepared, {fit, route_heads, warn, advises ? warn : ignore, placement.rank == 0});
       // Only a new run scores its start model.
       if (!CheckpointFolder(config.output).steps().empty()) start.clear();
       validation = make_validation(prepared, device, placement.rank, warn, start);
-      if (evaluation && !start.empty()) evaluation->score_start(start);
     });
+    if (evaluation) evaluation->score_start(start);
   } else if (config.head_map == "start" && !describe_start(config).head_map) {
     prepared.head_map = "all_global";  // the map that training will find costs less
   }

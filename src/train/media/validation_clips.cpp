@@ -135,6 +135,7 @@ class Clips {
         source_(index_, options_, pipeline_),
         sharpen_(config.kind->validation_sharpening(config)),
         metric_(config.best.metric),
+        label_(config.evaluation ? "validation crops: " : ""),
         distance_(make_distance(config.best, device)) {
     for (std::size_t i = 0; i < std::min(kKept, source_.epoch_size()); ++i) {
       throw_if_interrupted();
@@ -185,9 +186,9 @@ class Clips {
     const auto mean = means.accessor<double, 2>();
     const auto ours = mean[0], plain = mean[1];
     log::info(
-        "step {}: PSNR-Y {:.2f} dB, bicubic {:.2f} dB ({:+.2f}); SSIM-Y {:.4f} ({:+.4f}); E*_warp "
+        "step {}: {}PSNR-Y {:.2f} dB, bicubic {:.2f} dB ({:+.2f}); SSIM-Y {:.4f} ({:+.4f}); E*_warp "
         "{:.2f} ({:+.2f}); sharpness {:.2f} ({:+.2f})",
-        step, ours[0], plain[0], ours[0] - plain[0], ours[1], ours[1] - plain[1], ours[2],
+        step, label_, ours[0], plain[0], ours[0] - plain[0], ours[1], ours[1] - plain[1], ours[2],
         ours[2] - plain[2], ours[3], ours[3] - plain[3]);
     ValidationResult result{metric_ == BestMetric::ssim ? ours[1] : ours[0],
                             {{"validation/psnr_y", ours[0]},
@@ -200,7 +201,7 @@ class Clips {
                              {"validation/weight", count}}};
     if (!distance_) return result;
     const std::string& name = best_metric_names()[static_cast<std::size_t>(metric_)].first;
-    log::info("step {}: {} {:.4f}", step, name, distance);
+    log::info("step {}: {}{} {:.4f}", step, label_, name, distance);
     result.row["validation/" + name] = distance;
     result.score = -distance;
     return result;
@@ -275,6 +276,7 @@ class Clips {
   data::VideoSource source_;
   std::optional<data::SharpenOptions> sharpen_;
   BestMetric metric_;
+  const char* label_;  ///< tells the logged scores from those of the test sets
   Distance distance_;
   std::vector<data::TrainingSample> samples_;
   std::int64_t clip_count_ = static_cast<std::int64_t>(source_.epoch_size());

@@ -17,15 +17,19 @@ bool measures(const std::string& metric, const char* kind) {
 
 Verdict verdict_of(const std::string& metric, double start, double best, double last,
                    bool has_lpips_loss) {
-  if (metric == "psnr" && has_lpips_loss && std::max(start, best) - last <= kToleratedDecibels) {
+  const double margin =
+      metric == "psnr" && has_lpips_loss ? kToleratedDecibels : tie_margin(metric);
+  if (std::max(start, best) - last <= margin) {
     return last > start ? Verdict::better : Verdict::inconclusive;
   }
-  const double near_tie = measures(metric, "psnr") ? 0.1 : measures(metric, "ssim") ? 0.002 : 0.005;
-  if (last > start && best - last <= near_tie) return Verdict::better;
   return best > start ? Verdict::best_is_better : Verdict::not_better;
 }
 
 }  // namespace
+
+double tie_margin(const std::string& metric) {
+  return measures(metric, "psnr") ? 0.1 : measures(metric, "ssim") ? 0.002 : 0.005;
+}
 
 Advice advise(const RunScores& scores, bool has_lpips_loss) {
   Advice advice;

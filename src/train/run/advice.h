@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "trainable/run_facts.h"
 #include "trainable/run_record.h"
@@ -11,6 +12,7 @@ namespace oasis::train {
 /// A finished run's scores for its start model, its best model and its final model.
 struct RunScores {
   std::optional<ModelScore> start = {}, best = {}, last = {};
+  std::vector<std::string> against_bicubic = {};  ///< see `TestSets::compare_with_bicubic`
 };
 
 struct Advice {
@@ -25,6 +27,9 @@ struct Advice {
   /// Whether to suggest making the recommended model the default of `oasis-infer`.
   bool as_default = true;
 };
+
+/// How far the final model may trail another in `metric` and still be recommended.
+double tie_margin(const std::string& metric);
 
 /// Decides from a finished run's scores whether to recommend its final model, its best model or its
 /// start model (docs/runs.md, "Did it help?").

@@ -8,7 +8,11 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "config/config_node.h"
+#include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "report/page.h"
 #include "train/run/failure_of.h"
 #include "train/run/make_room.h"
@@ -56,7 +60,34 @@ Json curve_json(const std::string& name, const Curve& curve) {
     steps.push_back(curve[end - 1].first);
     values.push_back(sum / static_cast<double>(end - begin));  // null where it is not finite
   }
-  return {{"name", name}, {"steps", std::move(steps)}, {"values", std::move(values)}};
+  return {{"name", name},
+          {"steps", std::move(steps)},
+          {"values", std::move(values)},
+          {"last", curve.back().second}};
+}
+
+/// Returns bicubic's scores on the test sets, by the names that the model's scores have in the log.
+std::map<std::string, double> bicubic_scores(const fs::path& output) {
+  std::map<std::string, double> scores;
+  std::error_code error;
+  for (const fs::path& file : fs::directory_iterator(output / "evaluation/bicubic", error)) {
+    if (file.extension() != ".json") continue;
+    const std::string problem = failure_of([&] {
+      const nlohmann::json means = read_json(file).at("means");
+      const std::string prefix = "evaluation/" + utf8_name(file.stem()) + "/";
+      for (const auto& mean : means.items()) {
+        if (mean.value().is_number()) scores[prefix + mean.key()] = mean.value();
+      }
+    });
+    if (!problem.empty()) log::warn("report.html leaves out {}: {}", file.string(), problem);
+  }
+  return scores;
+}
+
+/// Returns the keys and values of a run's configuration.
+std::map<std::string, std::string> settings_of(const RunRecord& record) {
+  if (!record.config || record.config->empty()) return {};
+  return config::ConfigNode::parse(*record.config, "run.json").flattened();
 }
 
 // The newest picture of each validation clip.
@@ -115,13 +146,17 @@ std::map<std::string, Curve> read_curves(const fs::path& output) {
 
 void write_report_page(const fs::path& output) {
   Json curves = Json::array();
-  const std::map<std::string, double> paper = read_run_record(output).paper;
+  const RunRecord record = read_run_record(output);
+  const std::map<std::string, double> bicubic = bicubic_scores(output);
   for (const auto& [name, curve] : read_curves(output)) {
     curves.push_back(curve_json(name, curve));
-    if (paper.contains(name)) curves.back()["paper"] = paper.at(name);
+    if (record.paper.contains(name)) curves.back()["paper"] = record.paper.at(name);
+    if (bicubic.contains(name)) curves.back()["bicubic"] = bicubic.at(name);
   }
   const Json page = {{"output", fs::absolute(output).filename().string()},
                      {"warnings", kept_warnings(output)},
+                     {"settings", settings_of(record)},
+                     {"degradation", record.degradation},
                      {"curves", std::move(curves)},
                      {"pictures", newest_pictures(output)}};
   const RoomNeed need{.output = output, .target = output / "report.html"};

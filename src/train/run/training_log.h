@@ -42,8 +42,8 @@ class TrainingLog {
 /// All curves of `<output>/log.csv` so far, by name.
 std::map<std::string, Curve> read_curves(const std::filesystem::path& output);
 
-/// Writes `<output>/report.html`: one self-contained page with the curves of log.csv and the newest
-/// before/after pictures. Throws `oasis::Error` if it cannot be written.
+/// Writes `<output>/report.html`: one self-contained page with the curves of log.csv, the newest
+/// before/after pictures and the run's settings. Throws `oasis::Error` if it cannot be written.
 void write_report_page(const std::filesystem::path& output);
 
 }  // namespace oasis::train

@@ -1,6 +1,7 @@
 // oasis-train with the tests' adapters, or the program that the first argument names: infer, eval
-// or route. With KILL_AT_STEP, each rank kills itself after that step. A newline at the end of
-// the executable changes what the adapter "slip" computes.
+// or route. With KILL_AT_STEP, each rank kills itself after that step. With
+// SPOIL_BUFFERS, the ranks other than 0 overwrite their buffers after each step. A newline at the
+// end of the executable changes what the adapter "slip" computes.
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
@@ -24,6 +25,8 @@ int main(int argc, char** argv) {
   const auto on_step = [](oasis::train::StepInfo& info) {
     const char* step = std::getenv("KILL_AT_STEP");
     if (step != nullptr && step == std::to_string(info.step)) std::raise(SIGKILL);
+    if (info.rank == 0 || std::getenv("SPOIL_BUFFERS") == nullptr) return;
+    for (const auto& [name, buffer] : info.model.stored_buffers()) buffer.fill_(1);
   };
   return oasis::cli::train_main(argc, argv, {.on_step = on_step});
 }

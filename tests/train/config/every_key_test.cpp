@@ -129,6 +129,7 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
         {ROW("evaluation.datasets=[., ..]", c.evaluation && c.evaluation->datasets.size() == 2),
          ROW("evaluation.metrics=[a, b]", c.evaluation && c.evaluation->metrics == "a,b"),
          ROW("evaluation.protocol=plain", c.evaluation && c.evaluation->protocol == "plain"),
+         ROW("evaluation.flow=DIS", c.evaluation && c.evaluation->flow == "dis"),
          ROW("evaluation.frames=1:2", c.evaluation && c.evaluation->frames == "1:2")});
   check({"network.layers=2"}, {ROW("teacher=bicubic", c.teacher == "bicubic"),
                                ROW("teacher_frames=9", c.teacher_frames == 9)});

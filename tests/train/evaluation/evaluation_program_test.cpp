@@ -1,5 +1,6 @@
 // The section `evaluation` in oasis-train: refusals, resumes, best/ and the reports.
 #include "../saved_runs_fixture.h"
+#include "oasis/eval/results_file.h"
 #include "test_set.h"
 #include "train/run/advice.h"
 #include "train/run/run_results.h"
@@ -35,6 +36,7 @@ TEST_F(EvaluationProgram, WhatCannotBeScoredIsRefusedBeforeTheFirstStepAndByPlan
       {"evaluation.datasets=real", {2, "real has no ground truth"}},
       {"evaluation.metrics=psrn", {2, "evaluation.metrics: unknown metric"}},
       {"evaluation.metrics=dover", {2, "oasis-models get dover"}},
+      {"evaluation.flow=farneback", {2, "raft"}},
       {"evaluation.frames=5:2", {2, "evaluation.frames: \"5:2\" is not A:B"}},
       {"evaluation.frames=6:9", {3, "has no frames"}},
       {"train.best_metric=UDM10/psnr", {2, "choose from UDM10/psnr_rgb, UDM10/ssim_y"}}};
@@ -161,6 +163,54 @@ TEST_F(EvaluationProgram, TheEvaluatorsNotesAreLogged) {
 TEST_F(EvaluationProgram, ADryRunCountsTheEvaluatedFrames) {
   EXPECT_THAT(evaluate("--dry-run"),
               ::testing::ContainsRegex("without [^\n]*evaluation.\nevaluated frames +12 "));
+}
+
+TEST_F(EvaluationProgram, BicubicIsScoredOnceAsByOasisEval) {
+  const std::string log = evaluate("");
+  expect(0,
+         "oasis-eval --model bicubic --dataset UDM10 --metrics psnr,ssim --output own --threads 1");
+  const auto means = eval::read_results(folder_ / "own/UDM10.json").means;
+  const auto stored = eval::read_results(folder_ / "run/evaluation/bicubic/UDM10.json");
+  EXPECT_EQ(stored.means, means);
+  EXPECT_EQ(stored.method, "bicubic");
+  EXPECT_EQ(expect(0, "ls run/evaluation/bicubic"), "UDM10.csv\nUDM10.json\n");
+  const double psnr = means.at("psnr_rgb");
+  const std::string line = fmt::format("bicubic: UDM10: psnr_rgb {:.2f}", psnr);
+  EXPECT_THAT(log, ::testing::HasSubstr(line));
+  EXPECT_EQ(log.find(line), log.rfind(line));
+  const double gain = read_curves(folder_ / "run").at("evaluation/UDM10/psnr_rgb")[2].second - psnr;
+  EXPECT_THAT(log, ::testing::HasSubstr(fmt::format("the final model {} bicubic: psnr_rgb {:+.2f}",
+                                                    gain > 0 ? "beats" : "trails", gain)));
+  EXPECT_THAT(read_file("run/report.html"),
+              ::testing::HasSubstr(fmt::format("\"bicubic\":{}", psnr)));
+
+  const auto is_scored = ::testing::HasSubstr("bicubic: UDM10: ");
+  EXPECT_THAT(evaluate("--set train.steps=3"), ::testing::Not(is_scored));
+  EXPECT_THAT(evaluate("--set evaluation.metrics=psnr_y"), is_scored);
+  EXPECT_THAT(evaluate("--set evaluation.metrics=psnr_y --set evaluation.frames=0:5"), is_scored);
+}
+
+TEST_F(EvaluationProgram, FlowWorksAsInOasisEval) {
+  evaluate("--set train.steps=1 --set evaluation.metrics=ewarp --set evaluation.flow=dis");
+  expect(0,
+         "oasis-eval --model run/model --dataset UDM10 --metrics ewarp --flow dis --output own "
+         "--precision fp32 --threads 1");
+  const auto own = eval::read_results(folder_ / "own/UDM10.json");
+  const auto logged = eval::read_results(folder_ / "run/evaluation/UDM10.json");
+  EXPECT_NEAR(logged.means.at("ewarp_dis"), own.means.at("ewarp_dis"), 2e-4);
+  EXPECT_THAT(own.deviations, ::testing::SizeIs(1));
+  EXPECT_EQ(logged.deviations, own.deviations);
+}
+
+TEST_F(EvaluationProgram, AModelWithinTheMarginOfItsStartIsATie) {
+  EXPECT_THAT(evaluate("--set train.best_metric=UDM10/psnr_rgb --set optimizer.rate=1e-30"),
+              ::testing::HasSubstr("ties with its start model"));
+}
+
+TEST_F(EvaluationProgram, ASmallRunOnTheCpuPrintsNoTableOfGpus) {
+  for (const char* mode : {"--plan", "--dry-run"}) {
+    EXPECT_THAT(evaluate(mode), ::testing::Not(::testing::HasSubstr("VRAM"))) << mode;
+  }
 }
 
 TEST(EvaluationVerdict, TheMarginFollowsTheMetricAndNotTheSetsName) {

@@ -295,8 +295,7 @@ class History {
     const bool beats_start = score("model") > start;
     for (const bool has_lpips_loss : {false, true}) {
       const Advice advice = advise(scores, has_lpips_loss);
-      const bool keeps_model = (has_lpips_loss && !by_ssim_ && behind <= 2) ||
-                               (beats_start && behind <= (by_ssim_ ? 0.002 : 0.1));
+      const bool keeps_model = behind <= (by_ssim_ ? 0.002 : has_lpips_loss ? 2 : 0.1);
       EXPECT_EQ(advice.folder, keeps_model ? "model" : top > start ? "best" : "");
       EXPECT_EQ(advice.verdict.has_value(), is_comparable);
       EXPECT_EQ(advice.verdict == Verdict::better, is_comparable && keeps_model && beats_start);
