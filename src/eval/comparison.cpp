@@ -9,20 +9,25 @@
 #include <filesystem>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "core/files/utf8_name.h"
+#include "eval/compare/comparability.h"
 #include "eval/mean_interval.h"
 #include "eval/means.h"
 #include "eval/metric.h"
-#include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 
 namespace oasis::eval {
 namespace {
 
 using ClipsByName = std::map<std::string, const ClipResult*>;
+
+/// The names of the clips that every method has scored, by metric key. A method that lacks a metric
+/// altogether does not take part in it.
+using CommonClips = std::map<std::string, std::set<std::string>>;
 
 /// Keeps ten of the notes from index `first` on, and counts the rest as more `what`.
 void limit_notes(std::vector<std::string>& notes, std::size_t first, const std::string& what) {
@@ -40,30 +45,6 @@ ClipsByName good_clips(const EvaluationResult& method) {
   return clips;
 }
 
-void note_other_frames(const EvaluationResult& first, const EvaluationResult& method,
-                       std::vector<std::string>& notes) {
-  const auto extent = [](const ClipResult* clip) {
-    return fmt::format("{} frames of {}x{}", clip->frames, clip->width, clip->height);
-  };
-  const ClipsByName baseline = good_clips(first);
-  std::vector<std::string> clips;
-  for (const auto& [name, clip] : good_clips(method)) {
-    if (!baseline.contains(name) || extent(clip) == extent(baseline.at(name))) continue;
-    clips.push_back(
-        fmt::format("{}: {} against {}", name, extent(clip), extent(baseline.at(name))));
-  }
-  if (!clips.empty()) {
-    notes.push_back(fmt::format(
-        "{} and {} were scored on different frames or crops, which are not comparable ({}{})",
-        method.method, first.method, clips.front(),
-        clips.size() > 1 ? fmt::format("; {} clips in all", clips.size()) : ""));
-  }
-  if (method.deviations == first.deviations || method.protocol_text != first.protocol_text) return;
-  notes.push_back(fmt::format("{} and {} were scored with different options: [{}] against [{}]",
-                              method.method, first.method, fmt::join(method.deviations, "; "),
-                              fmt::join(first.deviations, "; ")));
-}
-
 /// Returns the frames that the mean of the `iqa:` metric `key` leaves out.
 std::vector<std::size_t> omitted_frames(const ClipResult& clip, const std::string& key) {
   std::vector<std::size_t> frames;
@@ -74,8 +55,9 @@ std::vector<std::size_t> omitted_frames(const ClipResult& clip, const std::strin
   return frames;
 }
 
-void note_omitted_frames(const std::vector<EvaluationResult>& methods,
-                         std::vector<std::string>& notes) {
+/// Removes from `common` the clips whose `iqa:` scores cover different frames.
+void drop_uneven_scores(const std::vector<EvaluationResult>& methods, CommonClips& common,
+                        std::vector<std::string>& notes) {
   // For each clip and metric, the baseline is the first method that has a score.
   using Omissions = std::pair<std::string, std::vector<std::size_t>>;
   std::map<std::pair<std::string, std::string>, Omissions> baselines;
@@ -88,8 +70,10 @@ void note_omitted_frames(const std::vector<EvaluationResult>& methods,
         const auto& [baseline, theirs] =
             baselines.try_emplace({name, key}, method.method, own).first->second;
         if (own == theirs) continue;
+        common[key].erase(name);
         notes.push_back(fmt::format(
-            "{} of {} covers different frames, so it is not comparable: it leaves out {} of {} "
+            "{} of {} covers different frames, so that clip is not compared: it leaves out {} of "
+            "{} "
             "frames of {}, and {} of {}, because they are flat (such as black)",
             key, name, own.size(), clip->frames, method.method, theirs.size(), baseline));
       }
@@ -98,7 +82,7 @@ void note_omitted_frames(const std::vector<EvaluationResult>& methods,
   }
 }
 
-// Clips that some methods lack are named; so are differing protocols.
+// Clips that some methods lack are named.
 std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) {
   std::vector<std::string> notes;
   std::set<std::string> names;
@@ -112,11 +96,10 @@ std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) 
       if (!clips.contains(name)) notes.push_back(fmt::format("{} has no {}", method.method, name));
     }
     limit_notes(notes, first, fmt::format("clips that {} lacks", method.method));
-    note_other_frames(methods.front(), method, notes);
-    if (method.protocol_text != methods.front().protocol_text) {
-      notes.push_back(fmt::format(
-          "{} was evaluated with a different protocol from {}: the scores are not comparable",
-          method.method, methods.front().method));
+    if (std::ranges::count(method.deviations, "input downscaled") !=
+        std::ranges::count(methods.front().deviations, "input downscaled")) {
+      notes.push_back(fmt::format("only one of {} and {} ran on downscaled input", method.method,
+                                  methods.front().method));
     }
   }
   return notes;
@@ -126,10 +109,6 @@ bool has_score(const EvaluationResult& method, const std::string& metric) {
   return std::ranges::any_of(good_clips(method),
                              [&](const auto& entry) { return is_scored(*entry.second, metric); });
 }
-
-/// The names of the clips that every method has scored, by metric key. A method that lacks a metric
-/// altogether does not take part in it.
-using CommonClips = std::map<std::string, std::set<std::string>>;
 
 CommonClips find_common_clips(const std::vector<EvaluationResult>& methods) {
   CommonClips common;
@@ -215,18 +194,13 @@ PairedDifference paired_difference(const MetricInfo& metric, const EvaluationRes
                                    const EvaluationResult& method,
                                    const std::set<std::string>& names) {
   std::vector<double> differences;
-  std::int64_t wins = 0;
+  differences.reserve(names.size());
   const ClipsByName before = good_clips(first), after = good_clips(method);
   for (const std::string& name : names) {
-    const double difference =
-        after.at(name)->scores.at(metric.key) - before.at(name)->scores.at(metric.key);
-    if (!std::isfinite(difference)) continue;
-    differences.push_back(difference);
-    if (metric.higher_is_better ? difference > 0 : difference < 0) ++wins;
+    differences.push_back(after.at(name)->scores.at(metric.key) -
+                          before.at(name)->scores.at(metric.key));
   }
-  const auto [mean, low, high] = mean_interval(differences);
-  const auto clips = static_cast<std::int64_t>(differences.size());
-  return {metric.key, method.method, mean, low, high, wins, clips};
+  return summarise_differences(metric, method.method, std::move(differences));
 }
 
 /// Results may have been written in another working directory or on another machine. Where a path
@@ -242,8 +216,8 @@ bool may_be_same_reference(const std::filesystem::path& a, const std::filesystem
 /// Gives the clips of `method` the names that `other` has for them, if those only lack folders, as
 /// "calendar" does for "GT/calendar" and "calendar/truth". A clip keeps its name if the match is
 /// ambiguous.
-void match_shorter_names(EvaluationResult& method, const EvaluationResult& other) {
-  const ClipsByName ours = good_clips(method), theirs = good_clips(other);
+void match_shorter_names(EvaluationResult& method, const std::set<std::string>& theirs) {
+  const ClipsByName ours = good_clips(method);
   std::map<std::string, std::vector<ClipResult*>> matches;
   for (ClipResult& clip : method.clips) {
     const std::string& name = clip.name;
@@ -257,6 +231,61 @@ void match_shorter_names(EvaluationResult& method, const EvaluationResult& other
   }
   for (const auto& [name, clips] : matches) {
     if (clips.size() == 1) clips.front()->name = name;
+  }
+}
+
+void match_clip_names(std::vector<EvaluationResult>& methods) {
+  // Most methods have the same names, which need to be tried only once.
+  std::set<std::set<std::string>> namings;
+  for (const EvaluationResult& method : methods) {
+    std::set<std::string> names;
+    for (const auto& [name, clip] : good_clips(method)) names.insert(name);
+    namings.insert(std::move(names));
+  }
+  for (EvaluationResult& method : methods) {
+    for (const auto& names : namings) match_shorter_names(method, names);
+  }
+  match_single_clips(methods);
+}
+
+/// A method's name, and its consecutive results.
+using SeedGroup = std::pair<std::string, std::span<EvaluationResult>>;
+
+/// Groups the results by name, and numbers the seeds of a method for the notes about them.
+std::vector<SeedGroup> group_seeds(std::vector<EvaluationResult>& results) {
+  std::vector<SeedGroup> groups;
+  for (auto first = results.begin(), end = first; first != results.end(); first = end) {
+    const std::string name = first->method;
+    end = std::find_if(first, results.end(), [&](const auto& next) { return next.method != name; });
+    groups.emplace_back(name, std::span(first, end));
+    for (auto seed = first; end - first > 1 && seed != end; ++seed) {
+      seed->method = fmt::format("run {} of {}", seed - first + 1, name);
+    }
+  }
+  return groups;
+}
+
+void add_differences(Comparison& comparison, const CommonClips& common) {
+  const std::vector<EvaluationResult>& methods = comparison.methods;
+  const auto& first = methods.front();
+  comparison.empty = methods.size() > 1 || first.means.empty();
+  for (const auto& metric : first.metrics) {
+    if (!has_score(first, metric.key) || common.at(metric.key).empty()) continue;
+    for (std::size_t i = 1; i < methods.size(); ++i) {
+      if (!has_score(methods[i], metric.key)) continue;
+      comparison.empty = false;
+      auto difference = paired_difference(metric, first, methods[i], common.at(metric.key));
+      if (difference.clips > 0) {
+        comparison.differences.push_back(std::move(difference));
+      } else {
+        comparison.notes.push_back(
+            fmt::format("{} is omitted for {}: no clip's difference from {} is finite", metric.key,
+                        methods[i].method, first.method));
+      }
+    }
+  }
+  if (comparison.empty) {
+    comparison.notes.emplace_back("no clip and metric is common to the methods");
   }
 }
 
@@ -281,12 +310,12 @@ void match_single_clips(std::vector<EvaluationResult>& methods) {
   }
 }
 
-void name_methods_apart(std::vector<EvaluationResult>& methods,
+void name_methods_apart(std::vector<std::string>& names,
                         const std::vector<std::filesystem::path>& paths) {
   std::map<std::string, std::vector<std::size_t>> by_name;
   std::vector<std::deque<std::string>> parts;
-  for (std::size_t i = 0; i < methods.size(); ++i) {
-    by_name[methods[i].method].push_back(i);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    by_name[names[i]].push_back(i);
     parts.emplace_back(paths[i].begin(), paths[i].end());
   }
   for (const auto& entry : by_name) {
@@ -302,52 +331,45 @@ void name_methods_apart(std::vector<EvaluationResult>& methods,
       for (const std::size_t i : group) parts[i].pop_back();
     }
     for (const std::size_t i : group) {
-      methods[i].method = utf8_name(fmt::format("{}", fmt::join(parts[i], "/")));
+      names[i] = utf8_name(fmt::format("{}", fmt::join(parts[i], "/")));
     }
   }
 }
 
-Comparison compare(std::vector<EvaluationResult> methods) {
-  if (methods.size() < 2) {
-    throw Error(ExitCode::usage, "--compare needs two or more results, for example A.json B.json");
-  }
-  std::map<std::string, int> seen;
-  for (auto& method : methods) {
-    const int count = ++seen[method.method];
-    if (count > 1) method.method += fmt::format(" ({})", count);
-  }
-  for (EvaluationResult& method : methods) {
-    for (const EvaluationResult& other : methods) match_shorter_names(method, other);
-  }
-  match_single_clips(methods);
-  Comparison comparison;
-  comparison.notes = notes_on(methods);
-  note_metrics(methods, comparison.notes);
-  note_omitted_frames(methods, comparison.notes);
-  note_infinite_scores(methods, comparison.notes);
-  const CommonClips common = find_common_clips(methods);
-  for (auto& method : methods) restrict_means(method, common, comparison.notes);
-  comparison.empty = true;
-  const auto& first = methods.front();
-  for (const auto& metric : first.metrics) {
-    if (!has_score(first, metric.key) || common.at(metric.key).empty()) continue;
-    for (std::size_t i = 1; i < methods.size(); ++i) {
-      if (!has_score(methods[i], metric.key)) continue;
-      comparison.empty = false;
-      auto difference = paired_difference(metric, first, methods[i], common.at(metric.key));
-      if (difference.clips > 0) {
-        comparison.differences.push_back(std::move(difference));
-      } else {
-        comparison.notes.push_back(
-            fmt::format("{} is omitted for {}: no clip's difference from {} is finite", metric.key,
-                        methods[i].method, first.method));
-      }
+PairedDifference summarise_differences(const MetricInfo& metric, const std::string& method,
+                                       std::vector<double> differences) {
+  std::erase_if(differences, [](double difference) { return !std::isfinite(difference); });
+  const auto wins = std::ranges::count_if(differences, [&](double difference) {
+    return metric.higher_is_better ? difference > 0 : difference < 0;
+  });
+  const auto [mean, low, high] = mean_interval(differences);
+  return {metric.key, method, mean, low, high, wins, std::ssize(differences)};
+}
+
+SeedComparison compare(std::vector<EvaluationResult> results, bool allows_other_frames) {
+  const std::vector<SeedGroup> groups = group_seeds(results);
+  match_clip_names(results);
+  SeedComparison comparison;
+  std::vector<std::string>& notes = comparison.notes = notes_on(results);
+  omit_incomparable_metrics(results, notes);
+  const std::vector<bool> has_other_frames = find_other_frames(results, allows_other_frames, notes);
+  note_metrics(results, notes);
+  CommonClips common = find_common_clips(results);
+  drop_uneven_scores(results, common, notes);
+  note_infinite_scores(results, notes);
+  const std::size_t first_note = notes.size();
+  for (std::size_t i = 0; const auto& [name, seeds] : groups) {
+    comparison.seeds.emplace_back();
+    comparison.has_other_frames.push_back(false);
+    for (EvaluationResult& seed : seeds) {
+      restrict_means(seed, common, notes);
+      comparison.seeds.back().push_back(seed.means);
+      if (has_other_frames[i++]) comparison.has_other_frames.back() = true;
     }
+    comparison.methods.emplace_back(mean_over_seeds(seeds)).method = name;
   }
-  if (comparison.empty) {
-    comparison.notes.emplace_back("no clip and metric is common to the methods");
-  }
-  comparison.methods = std::move(methods);
+  limit_notes(notes, first_note, "results that are compared on fewer clips");
+  add_differences(comparison, common);
   return comparison;
 }
 

@@ -266,6 +266,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     result.clips.push_back(clip_result(pair, used, metrics, hashes, store, evaluation));
     auto& clip = result.clips.back();
     clip.name = utf8_name(pair.name);
+    clip.input = pair.input;
     if (clip.error.empty()) {
       log::info("[{}/{}] {}: {} frames: {}", result.clips.size(), pairs.size(), clip.name,
                 clip.frames, scores_line(result, clip));

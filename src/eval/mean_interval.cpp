@@ -32,13 +32,19 @@ double t_quantile(int degrees) {
 
 }  // namespace
 
+double standard_deviation(const std::vector<double>& values) {
+  if (values.size() < 2) return std::nan("");
+  const double mean = mean_score(values, -1);
+  double squares = 0;
+  for (const double value : values) squares += (value - mean) * (value - mean);
+  return std::sqrt(squares / static_cast<double>(values.size() - 1));
+}
+
 Interval mean_interval(const std::vector<double>& values) {
   const int count = static_cast<int>(values.size());
   const double none = std::nan(""), mean = count == 0 ? none : mean_score(values, -1);
   if (count < 2) return {mean, none, none};
-  double squares = 0;
-  for (const double value : values) squares += (value - mean) * (value - mean);
-  const double margin = t_quantile(count - 1) * std::sqrt(squares / (count - 1) / count);
+  const double margin = t_quantile(count - 1) * standard_deviation(values) / std::sqrt(count);
   return {mean, mean - margin, mean + margin};
 }
 

@@ -11,6 +11,9 @@ struct Interval {
   double high = 0;
 };
 
+/// Returns the sample standard deviation, with n - 1. It is NaN for fewer than two values.
+double standard_deviation(const std::vector<double>& values);
+
 /// Returns the interval of Student's t. The bounds are NaN for one value, and the mean too for
 /// none.
 Interval mean_interval(const std::vector<double>& values);

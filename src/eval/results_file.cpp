@@ -10,6 +10,7 @@
 #include "core/files/json_file.h"
 #include "eval/display_text.h"
 #include "eval/means.h"
+#include "eval/results_json.h"
 #include "eval/sets/set_results.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
@@ -37,7 +38,7 @@ OASIS_JSON_FIELDS(Picture, uri, width, height)
 OASIS_JSON_FIELDS(FramePictures, frame, why, output, reference, bicubic)
 OASIS_JSON_FIELDS(ClipPictures, frames, slice_output, slice_reference)
 OASIS_JSON_FIELDS(ClipResult, name, output, reference, error, frames, width, height, fps, scores,
-                  notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures)
+                  notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures, input)
 OASIS_JSON_FIELDS(EvaluationResult, method, protocol, protocol_text, deviations, versions, metrics,
                   missing, means, clips, published, warnings, mean_clips)
 
@@ -45,17 +46,7 @@ namespace {
 
 constexpr const char* kFormat = "oasis-eval results 1";
 
-// Numbers that JSON does not have become texts.
-void spell_numbers(Json& json) {
-  if (json.is_number_float() && !std::isfinite(json.get<double>())) {
-    const double value = json.get<double>();
-    json = std::isnan(value) ? "nan" : value > 0 ? "inf" : "-inf";
-  } else if (json.is_structured()) {
-    for (Json& value : json) spell_numbers(value);
-  }
-}
-
-// The inverse, for a value that holds nothing but numbers.
+// The inverse of `spell_numbers`, for a value that holds nothing but numbers.
 void read_numbers(Json& json) {
   if (json.is_string()) {
     json = std::strtod(json.get_ref<const std::string&>().c_str(), nullptr);
@@ -96,28 +87,6 @@ EvaluationResult result_from(Json& json) {
   return json.get<EvaluationResult>();
 }
 
-Json comparison_json(const Comparison& comparison, bool with_pictures) {
-  Json json = {{"format", "oasis-eval comparison 1"},
-               {"methods", Json::array()},
-               {"differences", Json::array()},
-               {"notes", comparison.notes}};
-  for (const auto& method : comparison.methods) {
-    json["methods"].push_back(result_json(method, with_pictures));
-  }
-  for (const auto& difference : comparison.differences) {
-    const auto bound = [&](double value) { return difference.clips > 1 ? Json(value) : Json(); };
-    json["differences"].push_back({{"metric", difference.metric},
-                                   {"method", difference.method},
-                                   {"mean_difference", difference.mean},
-                                   {"low", bound(difference.low)},
-                                   {"high", bound(difference.high)},
-                                   {"wins", difference.wins},
-                                   {"clips", difference.clips}});
-  }
-  spell_numbers(json["differences"]);
-  return json;
-}
-
 // Rewords the JSON of one result for an HTML report.
 void reword_for_page(const EvaluationResult& source, Json& result) {
   result["protocol_text"] = applied_protocol(source);
@@ -138,18 +107,57 @@ void note_omitted_pictures(const EvaluationResult& result, Json& page) {
                   shown, scored_clips(result)));
 }
 
-std::string dump(const Json& json) {
+}  // namespace
+
+void spell_numbers(Json& json) {
+  if (json.is_number_float() && !std::isfinite(json.get<double>())) {
+    const double value = json.get<double>();
+    json = std::isnan(value) ? "nan" : value > 0 ? "inf" : "-inf";
+  } else if (json.is_structured()) {
+    for (Json& value : json) spell_numbers(value);
+  }
+}
+
+std::string json_text(const Json& json) {
   return json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-}  // namespace
+Json differences_json(const std::vector<PairedDifference>& differences, const char* count) {
+  Json json = Json::array();
+  for (const auto& difference : differences) {
+    const auto bound = [&](double value) { return difference.clips > 1 ? Json(value) : Json(); };
+    json.push_back({{"metric", difference.metric},
+                    {"method", difference.method},
+                    {"mean_difference", difference.mean},
+                    {"low", bound(difference.low)},
+                    {"high", bound(difference.high)},
+                    {"wins", difference.wins},
+                    {count, difference.clips}});
+  }
+  spell_numbers(json);
+  return json;
+}
+
+Json comparison_json(const Comparison& comparison, bool for_page) {
+  Json json = {{"format", "oasis-eval comparison 1"},
+               {"methods", Json::array()},
+               {"differences", differences_json(comparison.differences, "clips")},
+               {"notes", comparison.notes}};
+  for (const auto& method : comparison.methods) {
+    json["methods"].push_back(result_json(method, /*with_pictures=*/for_page));
+    if (!for_page) continue;
+    reword_for_page(method, json["methods"].back());
+    note_omitted_pictures(method, json);
+  }
+  return json;
+}
 
 std::string to_json(const EvaluationResult& result, bool with_pictures) {
-  return dump(result_json(result, with_pictures));
+  return json_text(result_json(result, with_pictures));
 }
 
 std::string to_json(const Comparison& comparison) {
-  return dump(comparison_json(comparison, false));
+  return json_text(comparison_json(comparison, false));
 }
 
 std::string to_json(const std::vector<SetResult>& sets) {
@@ -159,7 +167,7 @@ std::string to_json(const std::vector<SetResult>& sets) {
     entry.update(result_json(set.result, false));
     json["sets"].push_back(entry);
   }
-  return dump(json);
+  return json_text(json);
 }
 
 void write_page(const EvaluationResult& result, const std::filesystem::path& path) {
@@ -170,12 +178,7 @@ void write_page(const EvaluationResult& result, const std::filesystem::path& pat
 }
 
 void write_page(const Comparison& comparison, const std::filesystem::path& path) {
-  Json json = comparison_json(comparison, true);
-  for (std::size_t i = 0; i < comparison.methods.size(); ++i) {
-    reword_for_page(comparison.methods[i], json["methods"][i]);
-    note_omitted_pictures(comparison.methods[i], json);
-  }
-  report::write_page(json, path);
+  report::write_page(comparison_json(comparison, /*for_page=*/true), path);
 }
 
 EvaluationResult parse_results(const std::string& text) {

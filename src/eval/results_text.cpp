@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/table.h"
+#include "eval/compare/comparability.h"
 #include "eval/display_text.h"
 #include "eval/means.h"
 #include "eval/metric.h"
@@ -20,8 +21,6 @@ namespace {
 
 using Row = std::vector<std::string>;
 
-constexpr const char* kDirections = "(+: higher is better, -: lower is better)\n";
-
 /// Keeps the first column of each label: `ewarp` repeats the metric of the protocol's mode.
 std::vector<MetricInfo> distinct_columns(const std::vector<MetricInfo>& columns) {
   std::set<std::string> labels;
@@ -30,13 +29,6 @@ std::vector<MetricInfo> distinct_columns(const std::vector<MetricInfo>& columns)
     if (labels.insert(column.label).second) distinct.push_back(column);
   }
   return distinct;
-}
-
-/// Metrics that one clip at least has.
-std::vector<MetricInfo> filled_columns(const EvaluationResult& result) {
-  auto columns = result.metrics;
-  std::erase_if(columns, [&](const auto& metric) { return !result.means.contains(metric.key); });
-  return distinct_columns(columns);
 }
 
 Row header(const std::string& first, const std::vector<MetricInfo>& columns) {
@@ -114,15 +106,9 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
 
 /// Whether a protocol line or a deviation from it, "SETTING: VALUE", affects a score of `result`.
 bool affects_scores(const std::string& choice, const EvaluationResult& result) {
-  // The settings of single metrics, each with the common beginning of those metrics' keys.
-  constexpr std::pair<std::string_view, std::string_view> kMetricSettings[] = {
-      {"PSNR:", "psnr"},     {"PSNR-Y:", "psnr_y"}, {"SSIM:", "ssim"},
-      {"SSIM-Y:", "ssim_y"}, {"LPIPS:", "lpips"},   {"CLIP-IQA:", "clipiqa"},
-      {"DOVER:", "dover"},   {"E_warp:", "ewarp"},  {"luma pulse:", "luma_pulse"}};
-  for (const auto& setting : kMetricSettings) {
-    if (!choice.starts_with(setting.first)) continue;
-    return std::ranges::any_of(
-        result.means, [&](const auto& mean) { return mean.first.starts_with(setting.second); });
+  if (const std::string_view prefix = metrics_of_setting(choice); !prefix.empty()) {
+    return std::ranges::any_of(result.means,
+                               [&](const auto& mean) { return mean.first.starts_with(prefix); });
   }
   const bool concerns_pairs = choice.starts_with("pairs:") || choice.starts_with("border:") ||
                               choice.starts_with("sizes and lengths:");
@@ -164,6 +150,39 @@ std::string summary_remarks(const SetResult& set) {
 }
 
 }  // namespace
+
+std::vector<MetricInfo> filled_columns(const EvaluationResult& result) {
+  auto columns = result.metrics;
+  std::erase_if(columns, [&](const auto& metric) { return !result.means.contains(metric.key); });
+  return distinct_columns(columns);
+}
+
+std::string differences_table(const std::vector<PairedDifference>& differences, const char* unit,
+                              std::size_t width) {
+  std::vector<Row> rows = {{"metric", "method", "difference", "95% interval", "wins"}};
+  for (const auto& row : differences) {
+    rows.push_back(
+        {row.metric, row.method, fmt::format("{:+.4f}", row.mean),
+         row.clips > 1 ? fmt::format("{:+.4f} to {:+.4f}", row.low, row.high) : "-",
+         fmt::format("on {} of {} {}{}", row.wins, row.clips, unit, row.clips == 1 ? "" : "s")});
+  }
+  // If the table is split, each block must name the method too.
+  return format_table(rows, {.width = width, .labels = width == 0 ? 1U : 2U});
+}
+
+std::string comparison_notes(const Comparison& comparison, const std::string& prefix) {
+  std::string text;
+  for (const auto& note : comparison.notes) text += fmt::format("note: {}{}\n", prefix, note);
+  // A warning about the test set is the same for all methods.
+  std::set<std::string> said(comparison.notes.begin(), comparison.notes.end());
+  for (const auto& method : comparison.methods) {
+    for (const auto& note : method.warnings) {
+      if (said.insert(note).second)
+        text += fmt::format("note: {}{}: {}\n", prefix, method.method, note);
+    }
+  }
+  return text;
+}
 
 std::string to_text(const std::vector<SetResult>& sets, std::size_t width) {
   const std::vector<MetricInfo> columns = summary_columns(sets);
@@ -227,24 +246,10 @@ std::string to_text(const Comparison& comparison, std::size_t width) {
     counts.push_back(count == first.mean_clips.end() ? "-" : std::to_string(count->second));
   }
   if (partial) means.push_back(std::move(counts));
-  std::vector<Row> differences = {{"metric", "method", "difference", "95% interval", "wins"}};
-  for (const auto& row : comparison.differences) {
-    differences.push_back(
-        {row.metric, row.method, fmt::format("{:+.4f}", row.mean),
-         row.clips > 1 ? fmt::format("{:+.4f} to {:+.4f}", row.low, row.high) : "-",
-         fmt::format("on {} of {} clip{}", row.wins, row.clips, row.clips == 1 ? "" : "s")});
-  }
-  // If the table is split, each block must name the method too.
-  const TableLayout differences_layout{.width = width, .labels = width == 0 ? 1U : 2U};
   std::string text = first.published.empty() ? "" : published_text(first, columns, width) + "\n";
   text += fmt::format("{}{}\nAgainst {}\n{}", format_table(means, {.width = width}), kDirections,
-                      first.method, format_table(differences, differences_layout));
-  for (const auto& note : comparison.notes) text += fmt::format("note: {}\n", note);
-  for (const auto& method : comparison.methods) {
-    for (const auto& note : method.warnings)
-      text += fmt::format("note: {}: {}\n", method.method, note);
-  }
-  return text;
+                      first.method, differences_table(comparison.differences, "clip", width));
+  return text + comparison_notes(comparison, "");
 }
 
 std::string to_text(const EvaluationResult& result) { return to_text(result, 0); }

@@ -201,7 +201,7 @@
         make('path', { class: 'grid', d: ticks.map((value) => `M0 ${y(value)}H1000`).join('') }),
         make('path', { class: 'mark', d: (plot.marks ?? []).map((i) => `M${x(i)} 0V100`).join('') }),
         plot.series.map((line, i) => make('path',
-          { class: `s${i % 6} d${i % 6}${line.faint ? ' faint' : ''}`, d: trace(line.values, x, y) }))),
+          { class: `s${i % 6} d${i % 6}${line.faint ? ' faint' : ''}`, d: trace(line.values, x, y, line.joined) }))),
         cursor);
       const names = plot.series.length > 1 && !plot.summary;
       const figure = make('figure', { class: 'plot' },
@@ -247,18 +247,21 @@
       make('label', { class: 'scrubber' }, `${axis.name} `, range, place));
     return element;
   }
-  /** A line with gaps where there is no value. */
-  const trace = (values, x, y) => values.map((value, i) => Number.isNaN(value) ? ''
-    : `${i > 0 && !Number.isNaN(values[i - 1]) ? 'L' : 'M'}${x(i).toFixed(1)} ${y(value).toFixed(2)}h0`).join('');
+  /** A line with gaps where there is no value, unless it is `joined`. */
+  const trace = (values, x, y, joined) => values.map((value, i) => Number.isNaN(value) ? ''
+    : `${joined || !Number.isNaN(values[i - 1]) ? 'L' : 'M'}${x(i).toFixed(1)} ${y(value).toFixed(2)}h0`)
+    .join('').replace(/^L/, 'M');
   const swatch = (i, name) => make('svg', { class: `swatch s${i % 6}`, viewBox: '0 0 24 4' }, make('title', {}, name),
     make('path', { class: `d${i % 6}`, d: 'M0 2H24' }));
+  const legend = (names) => names.length > 1 &&
+    make('p', { class: 'legend' }, names.map((name, i) => make('span', {}, swatch(i, name), name)));
   const roundTicks = (length, text) => {
     const step = roundUp(Math.max(1, (length - 1) / 5));
     return Array.from({ length: Math.ceil(length / step) }, (_, i) => [i * step, text(i * step)]);
   };
 
   // An evaluation of one method, or several that are compared.
-  function evaluation() {
+  function evaluation(data) {
     const methods = data.methods ?? [data];
     const single = methods.length === 1;
     const metrics = [...new Map(methods.flatMap((method) =>
@@ -343,14 +346,14 @@
         Number.isFinite(average) && make('path', { class: 'mean', d: `M${place(average)} 3v17` }));
     };
 
-    const differences = () => {
+    const differences = (paired = [], unit = 'clip') => {
       const rows = metrics.flatMap((metric) => {
-        const own = (data.differences ?? []).filter((difference) => difference.metric === metric.key)
+        const own = paired.filter((difference) => difference.metric === metric.key)
           .map(({ mean_difference: middle, low, high, ...rest }) =>
             ({ ...rest, range: [middle, low, high].map(number) }));
         const reach = Math.max(...own.flatMap(({ range }) => range).filter(Number.isFinite).map(Math.abs), 0) || 1;
         const decimals = clamp(Math.ceil(-Math.log10(reach)) + 1, metric.decimals, 9);
-        return own.map(({ method, range: [middle, low, high], wins, clips: count }) => {
+        return own.map(({ method, range: [middle, low, high], wins, [`${unit}s`]: count }) => {
           const known = count > 1 && Number.isFinite(low) && Number.isFinite(high);
           const reading = !known ? 'inconclusive' : low <= 0 && high >= 0 ? 'no clear difference'
             : low > 0 === metric.higher_is_better ? 'better' : 'worse';
@@ -368,8 +371,8 @@
         });
       });
       return rows.length > 0 && [make('p', {},
-        `Each method minus ${methods[0].method}, clip by clip: the mean difference with its 95% ` +
-        'confidence interval (Student\'s t over clips). Right of the dashed line is better.'),
+        `Each method minus ${methods[0].method}, ${unit} by ${unit}: the mean difference with its 95% ` +
+        `confidence interval (Student's t over ${unit}s). Right of the dashed line is better.`),
       table('Differences', ['Metric', 'Method', 'Worse ◂ ▸ better', { content: 'Mean difference', numeric: true },
         { content: '95% interval', numeric: true }, { content: 'Wins', numeric: true }, 'Verdict'], rows)];
     };
@@ -530,8 +533,6 @@
       elements.set(clip.name, element);
       return element;
     };
-    const legend = (names) => names.length > 1 &&
-      make('p', { class: 'legend' }, names.map((name, i) => make('span', {}, swatch(i, name), name)));
 
     const protocols = () => methods.map((method) =>
       [!single && make('h3', {}, method.method), method.deviations.length > 0 &&
@@ -544,7 +545,7 @@
     return {
       title: single ? `Evaluation of ${names}` : `Comparison of ${names}`,
       lead: `${counted(scored.length, 'clip')} · protocol ${unique(methods.map((method) => method.protocol)).join(', ')}`,
-      sections: [['Summary', metrics.length > 0 && summary()], ['Differences', differences()],
+      sections: [['Summary', metrics.length > 0 && summary()], ['Differences', [differences(data.differences), differences(data.seed_differences, 'seed')]],
         ['Published results', published()],
         ['Clips', clips.length > 0 && clipTable()], ['Worst frames', worstFrames()],
         ['Clip details', clips.map((clip, i) => details(clip, i === first))], ['Protocol', protocols()]],
@@ -626,6 +627,54 @@
     };
   }
 
+  /** Methods with seeds or several test sets: their table, their runs, and the comparison on each set. */
+  function study() {
+    const sets = unique(data.methods.map((method) => method.set));
+    const numeric = (content) => ({ content, numeric: true });
+    const means = [table('Scores', ['Set', 'Metric', ...data.table.columns.map(numeric)],
+      data.table.rows.map(({ set, metric, cells }) => [set, metric,
+        ...cells.map(({ text, rank }) => ({ content: text, style: ['', 'best', 'second'][rank] }))])),
+    make('p', { class: 'small muted' }, data.table.legend.join('; ')),
+    data.notes.length > 0 && make('div', { class: 'alert' }, list(data.notes))];
+    const plot = ({ name, series }) => {
+      const lines = series.map(({ method, values }) => ({ name: method, values: values.map(number), joined: true }));
+      const last = lines.map((line) => line.values.findLast(Number.isFinite)).find(Boolean) ?? 1;
+      return { label: name, unit: '', decimals: clamp(4 - Math.ceil(Math.log10(Math.abs(last))), 0, 9),
+        outliers: !name.startsWith('evaluation/'), series: lines };
+    };
+    const order = ({ name }) => name.startsWith('evaluation/') ? 0 : name.startsWith('loss') ? 1 : 2;
+    // The start model's scores would flatten the rest of the curve.
+    const withoutStart = ({ name, steps, series }) => {
+      const first = steps[0] === 0 && steps.length > 2 ? 1 : 0;
+      return { name, steps: steps.slice(first), series: series.map((line) => ({ ...line, values: line.values.slice(first) })) };
+    };
+    const changing = data.run_curves.map(withoutStart).sort((a, b) => order(a) - order(b))
+      .filter(({ series }) => unique(series.flatMap(({ values }) => values).filter(Number.isFinite)).length > 1);
+    const curves = changing.length > 0 && [make('p', { class: 'small muted' },
+      'Each line is the mean over the seeds of a method. Curves of over 500 points are averaged over stretches of steps.'),
+    legend(changing[0].series.map(({ method }) => method)),
+    Object.values(Object.groupBy(changing, ({ steps }) => `at ${steps}`)).map((group) => {
+      const at = (i) => String(group[0].steps[i]);
+      return plots({ name: 'Step', label: (i) => `step ${at(i)}`, ticks: (length) => roundTicks(length, at) }, group.map(plot));
+    })];
+    const ofSet = (i) => {
+      const own = (entries) => entries.filter(({ set }) => set === sets[i]);
+      const { sections } = evaluation({ methods: own(data.methods), differences: own(data.differences),
+        seed_differences: own(data.seed_differences) });
+      return make('div', {}, sections.map(([name, content]) => [name, [content].flat(4).filter(Boolean)])
+        .map(([name, children]) => children.length > 0 && [make('h3', {}, name), children]));
+    };
+    const [header, ...settings] = data.settings;
+    return {
+      title: `Comparison of ${unique(data.methods.map(({ method }) => method)).join(', ')}`,
+      lead: [counted(sets.length, 'test set'), data.runs.length > 0 && counted(data.runs.length, 'run')].filter(Boolean).join(' · '),
+      sections: [['Scores', means], ['Settings that differ', header && table('Settings', header, settings)], ['Curves', curves],
+        ['Runs', data.runs.length > 0 && table('Runs', ['Method', 'Run', numeric('Seed'), numeric('Step')],
+          data.runs.map(({ method, path, seed, step }) => [method, path, seed, step]))],
+        ['Each test set', choices('Test set', sets, ofSet)]],
+    };
+  }
+
   /** A film's moments by several models, for whoever chooses one. */
   function preview() {
     const time = (seconds) => {
@@ -658,7 +707,7 @@
     };
   }
 
-  const { title, lead, sections } = data.curves ? training() : data.film ? preview() : evaluation();
+  const { title, lead, sections } = data.curves ? training() : data.film ? preview() : data.table ? study() : evaluation(data);
   document.title = document.querySelector('h1').textContent = title;
   document.querySelector('.lead').textContent = lead;
   document.querySelector('footer').textContent = `OASIS ${data.program_version ?? ''}`;

@@ -36,6 +36,9 @@ TEST_P(ScoredRuns, ARunResumesWithItsGroupsAndItsBestScore) {
 TEST_P(ScoredRuns, StoredScoresCanBeCompared) {
   EXPECT_TRUE(
       succeeds("oasis-eval --compare scored/evaluation/set.json scored/evaluation/set.json"));
+  ASSERT_TRUE(succeeds("oasis-eval --compare scored --figure crops"));
+  EXPECT_THAT(said(), testing::ContainsRegex("scored +0 +2\n.*set +scored +12.80\n"));
+  EXPECT_TRUE(fs::exists(folder_ / "crops/crop-scored.png"));
 }
 
 TEST_P(ScoredRuns, APackWithIntervalsAndReversalIsKept) {

@@ -64,14 +64,19 @@ TEST_P(Unfinished, ARunKeepsTheWarpLossOfItsRelease) {
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("changed since step 2: loss.")));
 }
 
-TEST_P(Unfinished, AStudyKeepsItsScores) {
+TEST_P(Unfinished, AStudyIsScoredAgainFromItsModels) {
+  // The fixture lacks the trained models, so another one takes their place.
+  for (const char* model : {"study/warp/seed0/last/model", "study/warp/seed1/last/model"}) {
+    fs::copy(folder_ / "start", folder_ / model);
+  }
   const std::string table = read_file("study/table.md");
   ASSERT_EQ(shell("OASIS_BIN_DIR=" + test::bin_dir() + " " + test::source_dir() +
                   "/scripts/ablate study "
-                  "warp.yaml --hq set/hq --lq set/lq/seed0 --seeds 2 --time 16x16x1"),
+                  "warp.yaml --hq set/hq --lq set/lq/seed0 --seeds 2 --threads 1"),
             0)
       << said();
-  EXPECT_THAT(said(), testing::HasSubstr(table.substr(table.find("\n| warp |"), 40)));
+  EXPECT_THAT(said(), testing::ContainsRegex("seed1/last +1 +4\n.*\nset +warp +[0-9.]+ ± 0.00 "));
+  EXPECT_EQ(read_file("study/table-of-crops.md"), table);
 }
 
 INSTANTIATE_TEST_SUITE_P(, Unfinished, testing::Values("8480a6e9", "be821bc3"), commit_of);

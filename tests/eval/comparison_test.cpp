@@ -7,7 +7,6 @@
 #include <random>
 
 #include "eval/mean_interval.h"
-#include "oasis/core/error.h"
 #include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
@@ -80,6 +79,7 @@ TEST(Compare, NotesScoresThatLeaveOutDifferentFrames) {
   EXPECT_THAT(compare({without("a", {}), without("b", {1, 2})}).notes,
               Contains(HasSubstr("2 of 3 frames of b, and 0 of a")));
   EXPECT_EQ(compare({without("a", {0}), without("b", {})}).notes.size(), 1U);
+  EXPECT_EQ(compare({without("a", {0}), without("b", {})}).methods[1].mean_clips["iqa:niqe"], 0);
   EXPECT_EQ(compare({without("a", {0}), without("b", {1})}).notes.size(), 1U);
   EXPECT_EQ(compare({without("a", {1}), without("b", {1})}).notes.size(), 0U);
 }
@@ -124,17 +124,10 @@ TEST(Compare, MetricsThatOneLacksAreNamed) {
   EXPECT_TRUE(compare({first, method("c", {{"other", 31}})}).empty);
 }
 
-TEST(Compare, OtherProtocolsAreSaid) {
-  auto second = method("b", {{"x", 1}});
-  second.protocol_text = {"border: 4"};
-  EXPECT_THAT(compare({method("a", {{"x", 1}}), second}).notes,
-              Contains(HasSubstr("a different protocol")));
-  EXPECT_THROW(compare({second}), Error);
-}
-
 TEST(ComparisonNames, MatchWithoutTheFolderOfTheGroundTruthUnlessThatIsAmbiguous) {
   const auto named = [](const std::vector<std::string>& names) {
     EvaluationResult result;
+    result.method = names.front();
     result.metrics = {{"edges", "Edges", "", "", true, 0}};
     for (const std::string& name : names) {
       ClipResult& clip = result.clips.emplace_back();

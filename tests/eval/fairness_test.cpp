@@ -5,7 +5,6 @@
 #include <nlohmann/json.hpp>
 
 #include "eval/alignment.h"
-#include "eval/comparison.h"
 #include "support/folder_test.h"
 #include "support/forked.h"
 #include "support/paths.h"
@@ -89,19 +88,6 @@ TEST_F(Fairness, PublishedRowsAreComparableOnlyInDovesLayoutAndWithAllClips) {
             0);
   scored(arguments);
   EXPECT_THAT(said(), Not(HasSubstr("not comparable")));
-}
-
-TEST(ComparisonNotes, NameOtherFramesCropsAndRanges) {
-  EvaluationResult first;
-  first.clips.emplace_back().frames = 40;
-  std::vector others(4, first);
-  others[1].clips[0].frames = 29;
-  others[2].clips[0].width = 128;
-  others[3].deviations = {"frames 5:45 only"};
-  for (std::size_t i = 0; i < others.size(); ++i) {
-    const std::string notes = nlohmann::json(compare({first, others[i]}).notes).dump();
-    EXPECT_EQ(notes.find("frames") != std::string::npos, i > 0) << notes;
-  }
 }
 
 }  // namespace

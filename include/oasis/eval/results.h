@@ -62,6 +62,7 @@ struct ClipResult {
   std::vector<std::string> notes;  ///< "cut to 32 frames (--align crop)"
   std::string error;               ///< not empty: the clip failed, and why
   ClipPictures pictures;
+  std::filesystem::path input = {};  ///< the low-quality clip; empty if it is not known
 };
 
 /// A row of a published table.

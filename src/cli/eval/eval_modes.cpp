@@ -7,13 +7,16 @@
 #include <cmath>
 #include <utility>
 
+#include "core/files/home_path.h"
 #include "core/files/special_file.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/terminal.h"
 #include "core/threads.h"
-#include "eval/comparison.h"
+#include "eval/compare/figure.h"
+#include "eval/compare/study_report.h"
+#include "eval/compare/table_file.h"
 #include "eval/metric_failure.h"
 #include "eval/published.h"
 #include "eval/results_text.h"
@@ -25,11 +28,6 @@ namespace oasis::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-/// An absolute path without a trailing slash.
-fs::path full_path(const fs::path& path) {
-  return (fs::absolute(path) / "").lexically_normal().parent_path();
-}
 
 /// The number of clips that have no score.
 std::size_t failed_clips(const eval::EvaluationResult& result) {
@@ -50,7 +48,7 @@ eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& outp
                                 ExitCode& code) {
   const auto pairs = eval::pair_clips(output, options.reference, options.input);
   eval::EvaluationOptions evaluation = options.evaluation;
-  const fs::path folder = full_path(output);
+  const fs::path folder = eval::full_path(output);
   if (evaluation.method.empty()) {
     evaluation.method = fs::is_directory(folder) ? folder.filename() : folder.stem();
   }
@@ -125,44 +123,47 @@ ExitCode evaluate_clips(const EvalOptions& options) {
   return code;
 }
 
-bool is_results_file(const fs::path& path) {
-  return fs::is_regular_file(path) && path.extension() == ".json";
+void make_figure(const eval::Study& study, const EvalOptions& options) {
+  const eval::FigureCrops crops = eval::read_figure_crops(study, options.shown);
+  eval::write_figure(crops, options.figure);
+  const auto [x, y, width, height] = crops.box;
+  log::info("{} shows --clip {} --frame {} --box {},{},{},{}", options.figure.string(),
+            as_typed(crops.clip), crops.frame, x, y, width, height);
 }
 
 ExitCode compare_methods(EvalOptions options) {
-  const std::size_t to_score =
-      options.compare.size() -
-      static_cast<std::size_t>(std::ranges::count_if(options.compare, is_results_file));
+  std::vector<eval::Source>& sources = options.sources;
+  const auto to_score =
+      static_cast<std::size_t>(std::ranges::count_if(sources, &eval::Source::is_clips));
   // A browser cannot open a page with the images of many more clips than three methods have.
   if (to_score > 3)
     options.evaluation.max_clips_with_pictures =
         options.evaluation.max_clips_with_pictures * 3 / to_score;
+  requested_rows(options);  // This refuses an unknown set before any clip is scored.
+  const auto stored = std::ranges::find(sources, false, &eval::Source::is_clips);
+  if (stored != sources.end() && !options.scoring_options.empty()) {
+    // Beside clips, the options have a use.
+    log::write(to_score == 0 ? log::Level::warn : log::Level::info,
+               fmt::format("{} cannot apply to {}, which holds finished scores; to score them "
+                           "again, pass its clips to --compare",
+                           fmt::join(options.scoring_options, ", "), stored->path.string()));
+  }
   auto code = ExitCode::done;
-  auto published = requested_rows(options);
-  std::vector<eval::EvaluationResult> methods;
-  std::vector<fs::path> paths;
-  for (const fs::path what : options.compare) {
-    if (is_results_file(what) && !options.scoring_options.empty()) {
-      // Beside clips, the options have a use, and the comparison notes any that differ.
-      log::write(to_score == 0 ? log::Level::warn : log::Level::info,
-                 fmt::format("{} cannot apply to {}, which holds finished scores; to score them "
-                             "again, pass its clips to --compare",
-                             fmt::join(options.scoring_options, ", "), what.string()));
-    }
-    methods.push_back(is_results_file(what) ? eval::read_results(what)
-                                            : evaluate(options, what, code));
-    for (const eval::ClipResult& clip : methods.back().clips) {
+  for (eval::Source& source : sources) {
+    throw_if_interrupted();
+    eval::read_source(source);
+    if (!source.is_clips()) continue;
+    for (const auto& clip : (source.results[""] = evaluate(options, source.path, code)).clips) {
       if (!clip.pictures.frames.empty()) options.evaluation.preferred_clips.push_back(clip.name);
     }
-    paths.push_back(full_path(what));
   }
-  if (options.evaluation.method.empty()) eval::name_methods_apart(methods, paths);
-  if (!published.empty()) methods.front().published = std::move(published);
-  eval::Comparison comparison = eval::compare(std::move(methods));
-  for (eval::EvaluationResult& method : comparison.methods) eval::fit_published_rows(method);
-  write(comparison, options);
-  if (!options.html.empty()) eval::write_page(comparison, options.html);
-  return comparison.empty ? eval::more_severe(code, ExitCode::unreadable_input) : code;
+  const eval::Study study = eval::compare_sources(std::move(sources), options.study);
+  write(study, options);
+  if (!options.table.empty()) eval::write_table(study, options.table);
+  if (!options.html.empty()) eval::write_page(study, options.html);
+  if (!options.figure.empty()) make_figure(study, options);
+  const bool is_any_empty = std::ranges::any_of(study.sets, &eval::StudySet::empty);
+  return is_any_empty ? eval::more_severe(code, ExitCode::unreadable_input) : code;
 }
 
 }  // namespace

@@ -5,9 +5,15 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <iterator>
+#include <optional>
 
 #include "cli/common_options.h"
+#include "core/files/report_path.h"
 #include "core/precision.h"
+#include "eval/compare/figure.h"
+#include "eval/compare/stored_protocol.h"
+#include "eval/compare/table_file.h"
 #include "eval/metric.h"
 #include "eval/weights.h"
 #include "jobs/plan/default_precision.h"
@@ -16,6 +22,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
+#include "oasis/eval/results_file.h"
 
 namespace oasis::cli {
 namespace {
@@ -32,7 +39,7 @@ constexpr const char* kEvalAbout =
   oasis-eval --output upscaled/ --metrics dover
       Compute a no-reference metric.
   oasis-eval --compare a.json b.json c.json
-      Compare b and c with a, clip by clip.
+      Compare b and c with a, clip by clip. Training runs work too.
 )";
 
 constexpr const char* kEvalExamples = R"(More examples:
@@ -42,6 +49,8 @@ constexpr const char* kEvalExamples = R"(More examples:
   oasis-eval --output upscaled/ --reference originals/ --input small/ \
       --protocol dove --published UDM10 --json r.json --html r.html
       Report the default metrics next to the published results.
+  oasis-eval --compare base=a.json ours=b.json ours=c.json --table table.tex
+      Average two seeds of a method, and write a LaTeX table.
 
 Clips are videos or image sequences. Clips are paired by name and frames by
 number; images of different sizes are scored separately. An interrupted run
@@ -124,13 +133,15 @@ void add_clip_options(CLI::App& app, EvalOptions& options, EvalArguments& given)
   app.add_option("REFERENCE", options.reference, "The same as --reference")
       ->excludes("--reference");
   app.add_option("--input", options.input,
-                 "Low-quality (LQ) input clips, for the bicubic images in the HTML report")
+                 "Low-quality (LQ) input clips, for the bicubic images in --html and --figure")
       ->option_text("PATH");
   app.add_option(
          "--compare", options.compare,
-         "Compare methods with the first one; each is a results file (.json) or clips to score")
-      ->expected(2, 100)
-      ->option_text("PATH PATH...");
+         "Compare methods with the first one; each is a training run, the --output folder of "
+         "--dataset, a results file (.json), or clips to score. Paths with the same NAME are "
+         "seeds of one method")
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->option_text("[NAME=]PATH...");
   app.add_option("--frames", given.frames,
                  "Score only frames A (inclusive) to B (exclusive), counted from 0")
       ->option_text("A:B");
@@ -207,8 +218,9 @@ void add_result_options(CLI::App& app, EvalOptions& options) {
   add_json_option(app, options.json_file, "Results");
   app.add_option("--published", options.published,
                  "Also show the published results for this test set, such as UDM10 (default with "
-                 "--dataset: the name of its folder)")
-      ->option_text("SET");
+                 "--dataset, and with --compare if SET is omitted: the name of each set's folder)")
+      ->expected(0, 1)
+      ->option_text("[SET]");
   app.add_option("--name", options.evaluation.method,
                  "Name of the method (default: --model, or the base name of --output)");
   app.add_option("--csv", options.csv,
@@ -218,6 +230,71 @@ void add_result_options(CLI::App& app, EvalOptions& options) {
       ->option_text("FILE");
   app.add_flag("--fresh", options.fresh,
                "Upscale and score every clip again, ignoring cached results");
+}
+
+void add_paper_options(CLI::App& app, EvalOptions& options) {
+  begin_group(app, "Table and figure of --compare");
+  app.add_option("--table", options.table,
+                 "Write the means of all sets as Markdown (.md), LaTeX (.tex) or CSV (.csv)")
+      ->option_text("FILE")
+      ->needs("--compare");
+  auto* figure = app.add_option("--figure", options.figure,
+                                "Write the methods' crops and temporal profiles as one PNG, or as "
+                                "separate files into a folder")
+                     ->option_text("PATH")
+                     ->needs("--compare");
+  eval::FigureRequest& shown = options.shown;
+  app.add_option("--clip", shown.clip, "Clip of the figure (default: the first)")
+      ->option_text("[SET/]NAME")
+      ->needs(figure);
+  app.add_option_function<std::int64_t>(
+         "--frame", [&shown](const std::int64_t& frame) { shown.frame = frame; },
+         "Frame of the figure, counted from 0 (default: the middle one)")
+      ->option_text("N")
+      ->needs(figure);
+  app.add_option_function<std::string>(
+         "--box", [&shown](const std::string& text) { shown.box = eval::parse_box(text); },
+         "Crop of the figure, in pixels of the ground truth (default: 96x96 at the centre)")
+      ->option_text("X,Y,W,H")
+      ->needs(figure);
+}
+
+/// Finds the sources of `--compare`, and checks the paths that it will write.
+void resolve_comparison(const CLI::App& app, EvalOptions& options) {
+  std::vector<std::filesystem::path> used;
+  for (const std::string& argument : options.compare) {
+    const eval::Source& source = options.sources.emplace_back(eval::find_source(argument));
+    used.push_back(source.path);
+    used.insert(used.end(), source.files.begin(), source.files.end());
+  }
+  // `parse_command_line` knows neither --table nor the files behind a label or in a folder.
+  for (const char* report : {"--json", "--csv", "--html", "--table"}) {
+    if (app.count(report) == 0) continue;
+    const std::string path = app.get_option(report)->results().back();
+    check_report_path(report, path, used);
+    used.emplace_back(path);
+  }
+  if (app.count("--table") > 0) eval::check_table_path(options.table);
+  if (app.count("--figure") > 0) eval::check_figure_path(options.figure);
+  if (app.count("--published") > 0) options.study.published = options.published;
+  options.shown.reference = options.reference;
+  options.shown.input = options.input;
+}
+
+/// If `--compare` has both clips and stored scores, returns the first results file of the latter.
+std::optional<eval::EvaluationResult> scores_beside_clips(const EvalOptions& options) {
+  const auto stored = std::ranges::find(options.sources, false, &eval::Source::is_clips);
+  if (stored == options.sources.end() ||
+      std::ranges::none_of(options.sources, &eval::Source::is_clips)) {
+    return std::nullopt;
+  }
+  eval::EvaluationResult first = eval::read_results(stored->files.front());
+  // A set without ground truth has only some of the metrics.
+  for (std::size_t i = 1; i < stored->files.size(); ++i) {
+    std::ranges::copy(eval::read_results(stored->files[i]).metrics,
+                      std::back_inserter(first.metrics));
+  }
+  return first;
 }
 
 /// Throws `oasis::Error` (usage) if the options fit no mode.
@@ -252,7 +329,7 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
   options.sets.published = options.published;
   options.sets.resume = !options.fresh;
   options.default_metrics = given.metrics.empty();
-  evaluation.requires_weights = !options.default_metrics;
+  evaluation.requires_weights = app.count("--metrics") > 0;
   evaluation.is_default_protocol = app.count("--protocol") == 0;
   if (upscales) evaluation.checked = eval::CheckedClips::inputs;
   for (const char* name : {"--reference", "--input", "--frames", "--metrics", "--protocol",
@@ -260,6 +337,12 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
                            "--pulse-periods", "--weights", "--unchecked-weights", "--fresh"}) {
     if (app.count(name) > 0) options.scoring_options.emplace_back(name);
   }
+  std::erase_if(options.scoring_options, [&](const std::string& name) {
+    return name == "--align" ||
+           (!options.figure.empty() && (name == "--reference" || name == "--input"));
+  });
+  options.study.allows_other_frames =
+      app.count("--align") > 0 && evaluation.protocol.align != eval::Align::refuse;
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(given.device);
@@ -274,8 +357,6 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
     log::info("protocol {}; default metrics: {}", given.protocol,
               fmt::join(evaluation.metrics, ", "));
   }
-  evaluation.deviations =
-      eval::deviations(eval::load_protocol(given.protocol), evaluation.protocol);
   if (!given.frames.empty()) {
     evaluation.frames = media::parse_frame_range(given.frames);
     evaluation.deviations.push_back(fmt::format("frames {} only", given.frames));
@@ -293,6 +374,7 @@ EvalMode parse_eval_options(int argc, char** argv, EvalOptions& options) {
   add_clip_options(app, options, given);
   add_metric_options(app, options, given);
   add_result_options(app, options);
+  add_paper_options(app, options);
   begin_group(app, "General");
   add_device_option(app, given.device);
   app.add_option(
@@ -310,9 +392,24 @@ EvalMode parse_eval_options(int argc, char** argv, EvalOptions& options) {
   }
   const EvalMode mode = select_mode(options);
   const bool upscales = mode == EvalMode::test_sets;
+  if (mode == EvalMode::comparison) resolve_comparison(app, options);
+  if (mode == EvalMode::clips && app.count("--published") > 0 && options.published.empty()) {
+    throw Error(ExitCode::usage, "--published: name the test set, such as UDM10");
+  }
+  const auto stored = given.protocol.empty() ? scores_beside_clips(options) : std::nullopt;
   if (given.protocol.empty()) given.protocol = upscales ? "dove" : "plain";
+  evaluation.protocol = stored ? eval::stored_protocol(*stored, given.changes)
+                               : eval::load_protocol(given.protocol, given.changes);
+  if (stored) {
+    if (given.frames.empty()) given.frames = eval::stored_range_text(*stored);
+    if (given.metrics.empty())
+      given.metrics = fmt::format("{}", fmt::join(eval::stored_metrics(*stored), ","));
+    log::info("clips are scored with the protocol of the stored scores, {}", stored->protocol);
+  }
+  evaluation.deviations = eval::deviations(
+      stored ? eval::stored_protocol(*stored) : eval::load_protocol(given.protocol),
+      evaluation.protocol);
   evaluation.metrics = eval::select_metrics(given.metrics);
-  evaluation.protocol = eval::load_protocol(given.protocol, given.changes);
   evaluation.download_iqa_weights = options.download && app.count("--offline") == 0;
   if (mode != EvalMode::download) resolve_scoring(app, given, upscales, options);
   return mode;

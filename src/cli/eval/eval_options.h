@@ -4,6 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "eval/compare/figure_crops.h"
+#include "eval/compare/sources.h"
+#include "eval/compare/study.h"
 #include "eval/sets/model_evaluation.h"
 #include "oasis/eval/evaluator.h"
 
@@ -16,8 +19,12 @@ struct EvalOptions {
   eval::EvaluationOptions evaluation;
   eval::ModelEvaluation sets;  ///< Used only if `--dataset` is given.
   std::filesystem::path output, reference, input;
-  /// Result files or clips to compare. The first one is the baseline.
+  /// The arguments of `--compare`, and what they are. The first one is the baseline.
   std::vector<std::string> compare;
+  std::vector<eval::Source> sources;
+  eval::StudyOptions study;
+  eval::FigureRequest shown;  ///< Used only if `figure` is given.
+  std::filesystem::path table, figure;
   std::vector<std::string> scoring_options;  ///< The given options that affect only new scores.
   std::string published;                     ///< The test set whose published results are shown.
   bool json = false;

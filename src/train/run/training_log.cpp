@@ -25,8 +25,6 @@ namespace {
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
 
-constexpr const char* kHeader = "step,name,value";
-
 /// A run that starts from scratch keeps nothing, not even the validation of step 0.
 std::int64_t last_kept_step(std::int64_t resumed_at) { return resumed_at > 0 ? resumed_at : -1; }
 
@@ -38,7 +36,7 @@ std::uint64_t lines_until(const fs::path& path, std::int64_t last_step,
   std::uint64_t length = 0, kept = 0;
   for (std::string line; std::getline(stream, line) && !stream.eof();) {
     const std::int64_t step = std::atoll(line.c_str());
-    if (length == 0 ? line != kHeader : step > last_step) break;
+    if (length == 0 ? line != report::kLogHeader : step > last_step) break;
     length += line.size() + 1;
     const std::size_t name = line.find(',') + 1, value = line.rfind(',') + 1;
     const bool repeats = step == last_step && will_repeat &&
@@ -53,12 +51,9 @@ Json curve_json(const std::string& name, const Curve& curve) {
   constexpr std::size_t kPoints = 2000;
   const std::size_t stretch = (curve.size() + kPoints - 1) / kPoints;
   Json steps = Json::array(), values = Json::array();
-  for (std::size_t begin = 0; begin < curve.size(); begin += stretch) {
-    const std::size_t end = std::min(begin + stretch, curve.size());
-    double sum = 0;
-    for (std::size_t i = begin; i < end; ++i) sum += curve[i].second;
-    steps.push_back(curve[end - 1].first);
-    values.push_back(sum / static_cast<double>(end - begin));  // null where it is not finite
+  for (const auto& [step, mean] : report::mean_over_stretches(curve, stretch)) {
+    steps.push_back(step);
+    values.push_back(mean);  // null where it is not finite
   }
   return {{"name", name},
           {"steps", std::move(steps)},
@@ -115,7 +110,7 @@ TrainingLog::TrainingLog(const fs::path& output, std::int64_t resumed_at,
     : csv_(output / "log.csv",
            lines_until(output / "log.csv", last_kept_step(resumed_at), will_repeat)),
       events_(output / "tensorboard", last_kept_step(resumed_at)) {
-  if (fs::file_size(output / "log.csv") == 0) csv_.write(std::string(kHeader) + "\n");
+  if (fs::file_size(output / "log.csv") == 0) csv_.write(std::string(report::kLogHeader) + "\n");
   csv_.flush();
 }
 
@@ -130,18 +125,6 @@ void TrainingLog::add(std::int64_t step, const LogRow& row) {
 void TrainingLog::flush() {
   csv_.flush();
   events_.flush();
-}
-
-std::map<std::string, Curve> read_curves(const fs::path& output) {
-  std::ifstream stream(output / "log.csv");
-  std::map<std::string, Curve> curves;
-  for (std::string line; std::getline(stream, line);) {
-    const auto first = line.find(','), second = line.find(',', first + 1);
-    if (line == kHeader || second == std::string::npos) continue;
-    curves[line.substr(first + 1, second - first - 1)].emplace_back(
-        std::atoll(line.c_str()), std::atof(line.c_str() + second + 1));
-  }
-  return curves;
 }
 
 void write_report_page(const fs::path& output) {

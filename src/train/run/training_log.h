@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "report/curves.h"
 #include "train/run/append_file.h"
 #include "train/run/event_file.h"
 
@@ -16,8 +17,8 @@ namespace oasis::train {
 /// Values of one step by name: "loss", "loss/pixel", "rate", "psnr", ...
 using LogRow = std::map<std::string, double>;
 
-/// Steps and values of one name, in order of steps.
-using Curve = std::vector<std::pair<std::int64_t, double>>;
+using report::Curve;
+using report::read_curves;
 
 /// Selects logged values by their name and value.
 using LogFilter = std::function<bool(const std::string& name, double value)>;
@@ -38,9 +39,6 @@ class TrainingLog {
   AppendFile csv_;
   EventFile events_;
 };
-
-/// All curves of `<output>/log.csv` so far, by name.
-std::map<std::string, Curve> read_curves(const std::filesystem::path& output);
 
 /// Writes `<output>/report.html`: one self-contained page with the curves of log.csv, the newest
 /// before/after pictures and the run's settings. Throws `oasis::Error` if it cannot be written.

@@ -1,0 +1,239 @@
+#include "eval/compare/comparability.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "eval/compare/stored_protocol.h"
+#include "eval/display_text.h"
+#include "eval/means.h"
+#include "eval/metric.h"
+#include "eval/published.h"
+#include "eval/sets/set_results.h"
+#include "oasis/core/error.h"
+#include "oasis/eval/protocol.h"
+
+namespace oasis::eval {
+namespace {
+
+/// Whether the protocol line can change the score `key` of given frames. Alignment selects the
+/// frames, and rounding changes only the last digit.
+bool is_setting_of(const std::string& line, const std::string& key) {
+  if (const std::string_view prefix = metrics_of_setting(line); !prefix.empty()) {
+    return key.starts_with(prefix);
+  }
+  if (line.starts_with("border:")) {
+    return std::ranges::any_of(std::vector{"psnr", "ssim", "lpips", "dists", "iqa:"},
+                               [&](const char* prefix) { return key.starts_with(prefix); });
+  }
+  return line.starts_with("frames:") || line.starts_with("files without a colour matrix:");
+}
+
+/// Returns the protocol lines that affect the metric `key`, and a line for each weight file.
+std::vector<std::string> settings_of(const EvaluationResult& result, const std::string& key) {
+  static const std::vector<Metric> metrics = all_metrics({});
+  std::vector<std::string> lines = applied_protocol(result);
+  std::erase_if(lines, [&](const std::string& line) { return !is_setting_of(line, key); });
+  for (const Metric& metric : metrics) {
+    if (std::ranges::count(metric.columns, key, &MetricInfo::key) == 0) continue;
+    for (const WeightFile& file : metric.files) {
+      for (const std::string& name : file.names) {
+        if (result.versions.contains(name)) lines.push_back(name + ": " + result.versions.at(name));
+      }
+    }
+  }
+  return lines;
+}
+
+/// Describes, by metric key, a setting in which two of `results` differ.
+std::map<std::string, std::string> find_conflicts(const std::vector<EvaluationResult>& results) {
+  using NamedLine = std::pair<std::string, std::string>;
+  std::map<NamedLine, NamedLine> first_seen;  // from metric and setting to method and line
+  std::map<std::string, std::string> conflicts;
+  for (const EvaluationResult& result : results) {
+    for (const MetricInfo& metric : result.metrics) {
+      for (const std::string& line : settings_of(result, metric.key)) {
+        const NamedLine setting(metric.key, line.substr(0, line.find(':')));
+        const auto& [method, theirs] =
+            first_seen.try_emplace(setting, result.method, line).first->second;
+        if (line == theirs) continue;
+        // A metric's own settings come later than the general ones, and explain more.
+        conflicts[metric.key] = fmt::format("{} has \"{}\", but {} has \"{}\"", result.method,
+                                            display_text(line), method, display_text(theirs));
+      }
+    }
+  }
+  return conflicts;
+}
+
+/// The part of a clip that was scored.
+struct ScoredExtent {
+  std::int64_t first_frame = 0, frames = 0;
+  int width = 0, height = 0;
+  bool is_centre = false;  ///< It was cropped at the centre.
+
+  bool operator==(const ScoredExtent&) const = default;
+  double volume() const { return static_cast<double>(frames) * width * height; }
+  std::string text() const {
+    return fmt::format("{} frames of {}x{}{}{}", frames, width, height,
+                       is_centre ? " at the centre" : "",
+                       first_frame > 0 ? fmt::format(" from frame {}", first_frame) : "");
+  }
+};
+
+std::map<std::string, ScoredExtent> scored_extents(const EvaluationResult& result) {
+  const auto mentions = [](const std::vector<std::string>& lines, const char* text) {
+    return std::ranges::any_of(
+        lines, [&](const std::string& line) { return line.find(text) != std::string::npos; });
+  };
+  const std::int64_t first_frame = stored_range(result).first_frame;
+  const bool centred = mentions(result.protocol_text, "both have, the middle");
+  std::map<std::string, ScoredExtent> extents;
+  for (const ClipResult& clip : result.clips) {
+    if (!clip.error.empty()) continue;
+    extents[clip.name] = {first_frame, clip.frames, clip.width, clip.height,
+                          centred && mentions(clip.notes, ": cropped to ")};
+  }
+  return extents;
+}
+
+/// Says why no published score is comparable with those of `result`, or returns an empty string.
+std::string describe_other_test(const EvaluationResult& result) {
+  for (const std::string& warning : result.warnings) {
+    if (warning.starts_with("the published rows are not comparable")) return warning;
+  }
+  const char* reason = "";
+  if (!stored_range_text(result).empty()) reason = "was scored on only some frames";
+  if (std::ranges::count(result.deviations, "input downscaled") > 0) {
+    reason = "ran on downscaled input";
+  }
+  if (*reason == '\0') return {};
+  return fmt::format("the published rows are not comparable: {} {}", result.method, reason);
+}
+
+}  // namespace
+
+std::string_view metrics_of_setting(std::string_view line) {
+  constexpr std::pair<std::string_view, std::string_view> kMetricSettings[] = {
+      {"PSNR:", "psnr"},     {"PSNR-Y:", "psnr_y"}, {"SSIM:", "ssim"},
+      {"SSIM-Y:", "ssim_y"}, {"LPIPS:", "lpips"},   {"CLIP-IQA:", "clipiqa"},
+      {"DOVER:", "dover"},   {"E_warp:", "ewarp"},  {"luma pulse:", "luma_pulse"}};
+  for (const auto& [setting, prefix] : kMetricSettings) {
+    if (line.starts_with(setting)) return prefix;
+  }
+  return {};
+}
+
+void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
+                               std::vector<std::string>& notes) {
+  const std::map<std::string, std::string> conflicts = find_conflicts(results);
+  if (conflicts.empty()) return;
+  std::vector<std::string> reasons;
+  reasons.reserve(conflicts.size());
+  for (const auto& [key, conflict] : conflicts) {
+    reasons.push_back(fmt::format("{} is omitted, since its settings differ: {}", key, conflict));
+  }
+  const auto is_omitted = [&](const auto& entry) { return conflicts.contains(entry.first); };
+  std::set<std::string> kept;
+  bool is_any_shared = false;
+  for (EvaluationResult& result : results) {
+    std::erase_if(result.metrics,
+                  [&](const auto& metric) { return conflicts.contains(metric.key); });
+    std::erase_if(result.means, is_omitted);
+    std::erase_if(result.mean_clips, is_omitted);
+    for (ClipResult& clip : result.clips) {
+      std::erase_if(clip.scores, is_omitted);
+      std::erase_if(clip.per_frame, is_omitted);
+    }
+    for (const MetricInfo& metric : result.metrics)
+      is_any_shared |= !kept.insert(metric.key).second;
+  }
+  if (!is_any_shared) {
+    throw Error(ExitCode::usage,
+                fmt::format("no metric is comparable: {}. Score the methods with the same "
+                            "--protocol and options, or give one method's clips to --compare",
+                            reasons.front()));
+  }
+  notes.insert(notes.end(), reasons.begin(), reasons.end());
+}
+
+std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results, bool is_allowed,
+                                    std::vector<std::string>& notes) {
+  std::map<std::string, std::pair<ScoredExtent, std::string>> largest;  // with its method
+  for (const EvaluationResult& result : results) {
+    for (const auto& [name, extent] : scored_extents(result)) {
+      auto& kept = largest.try_emplace(name, extent, result.method).first->second;
+      if (extent.volume() > kept.first.volume()) kept = {extent, result.method};
+    }
+  }
+  std::vector<bool> differs;
+  for (const EvaluationResult& result : results) {
+    auto others = scored_extents(result);
+    std::erase_if(others,
+                  [&](const auto& clip) { return clip.second == largest[clip.first].first; });
+    differs.push_back(!others.empty());
+    if (others.empty()) continue;
+    const auto& [name, extent] = *others.begin();
+    const std::string note = fmt::format(
+        "{} was scored on other frames or crops than {} ({}: {} against {}{})", result.method,
+        largest[name].second, name, extent.text(), largest[name].first.text(),
+        others.size() > 1 ? fmt::format("; {} clips in all", others.size()) : "");
+    if (!is_allowed) {
+      throw Error(ExitCode::usage, note +
+                                       ". Score both on the same frames, or pass --align crop "
+                                       "or --align centre to compare them with a mark");
+    }
+    notes.push_back(note);
+  }
+  return differs;
+}
+
+std::vector<PublishedRow> comparable_rows(std::vector<PublishedRow> published,
+                                          const std::vector<EvaluationResult>& scored,
+                                          std::vector<std::string>& notes) {
+  if (published.empty()) return {};
+  // This result stands for the papers' own evaluation.
+  std::vector<EvaluationResult> both(1);
+  both[0].method = "the paper";
+  both[0].mean_clips = scored.front().mean_clips;
+  both[0].published = std::move(published);
+  for (const auto& [what, which] : protocol_lines(load_protocol("dove"))) {
+    both[0].protocol_text.push_back(fmt::format("{}: {}", what, which));
+  }
+  std::string obstacle = describe_other_clip_count(both[0]);
+  for (const EvaluationResult& result : scored) {
+    if (obstacle.empty()) obstacle = describe_other_test(result);
+    both[0].metrics.insert(both[0].metrics.end(), result.metrics.begin(), result.metrics.end());
+  }
+  if (!obstacle.empty()) {
+    notes.push_back(obstacle);
+    return {};
+  }
+  fit_published_rows(both[0]);
+  both.insert(both.end(), scored.begin(), scored.end());
+  std::vector<PublishedRow> rows;
+  for (const PublishedRow& row : both[0].published) {
+    // A third party scored these with its own definitions.
+    if (row.method.ends_with("(reproduced)")) continue;
+    std::erase_if(rows, [&](const PublishedRow& earlier) { return earlier.method == row.method; });
+    rows.push_back(row);
+  }
+  std::map<std::string, std::string> conflicts = find_conflicts(both);
+  for (const auto& [key, clips] : both[0].mean_clips) {
+    if (!is_partial_mean(both[0], key, scored_clips(scored.front()))) continue;
+    conflicts[key] = fmt::format("only {} clips have this score", clips);
+  }
+  for (const auto& [key, conflict] : conflicts) {
+    std::size_t erased = 0;
+    for (PublishedRow& row : rows) erased += row.values.erase(key);
+    if (erased > 0) notes.push_back(fmt::format("the published {} is omitted: {}", key, conflict));
+  }
+  return rows;
+}
+
+}  // namespace oasis::eval

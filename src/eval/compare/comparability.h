@@ -1,0 +1,33 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "oasis/eval/results.h"
+
+// Decides which scores may stand side by side.
+namespace oasis::eval {
+
+/// If the protocol line "SETTING: VALUE" is a setting of single metrics, returns the common
+/// beginning of their keys. Otherwise returns an empty string.
+std::string_view metrics_of_setting(std::string_view line);
+
+/// Removes each metric that two of `results` scored with different settings or weights, and names
+/// it in `notes`. Throws `oasis::Error` (usage) if no metric is left.
+void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
+                               std::vector<std::string>& notes);
+
+/// Returns for each result whether it covers less of some clip than another result does, or other
+/// frames of it, and says so in `notes`. Unless `is_allowed`, throws `oasis::Error` (usage)
+/// instead.
+std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results, bool is_allowed,
+                                    std::vector<std::string>& notes);
+
+/// Returns the values of the `published` rows that are comparable with `scored`, and says in
+/// `notes` what is left out. A method that several tables list gets the row of the last one.
+std::vector<PublishedRow> comparable_rows(std::vector<PublishedRow> published,
+                                          const std::vector<EvaluationResult>& scored,
+                                          std::vector<std::string>& notes);
+
+}  // namespace oasis::eval

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "oasis/eval/results.h"
+
+namespace oasis::eval {
+
+/// One argument of `--compare`: clips, a results file, a folder of results or a training run.
+struct Source {
+  std::string label;  ///< the NAME of NAME=PATH; may be empty
+  std::filesystem::path path;
+  std::filesystem::path run;     ///< the training run that it belongs to, if any
+  std::filesystem::path folder;  ///< has SET.json and SET/ for each set; empty for clips and files
+  std::vector<std::filesystem::path> files;  ///< its results files; empty for clips
+  /// The scores by test set. The set of clips and of a results file has an empty name.
+  std::map<std::string, EvaluationResult> results;
+  std::map<std::string, std::string> settings;  ///< of the run, by key
+
+  bool is_clips() const { return files.empty(); }
+};
+
+/// Finds out what "PATH" or "NAME=PATH" is, without reading its scores. Throws `oasis::Error`
+/// (unreadable_input) for a run or model that has no test-set scores.
+Source find_source(const std::string& argument);
+
+/// Reads the `results` and `settings` of a source that is not clips.
+void read_source(Source& source);
+
+/// Returns an absolute path without a trailing slash.
+std::filesystem::path full_path(const std::filesystem::path& path);
+
+}  // namespace oasis::eval

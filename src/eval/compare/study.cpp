@@ -1,0 +1,248 @@
+#include "eval/compare/study.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <regex>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "config/words.h"
+#include "core/files/utf8_name.h"
+#include "core/short_list.h"
+#include "eval/compare/comparability.h"
+#include "eval/published.h"
+#include "oasis/core/error.h"
+#include "oasis/eval/protocol.h"
+#include "oasis/eval/results_file.h"
+
+namespace oasis::eval {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Gives each source without a label one that no other source has.
+void label_sources(std::vector<Source>& sources) {
+  std::vector<std::string> names;
+  std::vector<fs::path> paths;
+  std::map<std::string, int> seen;
+  for (const Source& source : sources) {
+    if (!source.label.empty()) {
+      seen[source.label] = 1;
+      continue;
+    }
+    paths.push_back(full_path(source.run.empty() ? source.path : source.run));
+    names.push_back(source.run.empty() ? source.results.begin()->second.method
+                                       : utf8_name(paths.back().filename()));
+  }
+  name_methods_apart(names, paths);
+  for (auto name = names.begin(); Source & source : sources) {
+    if (!source.label.empty()) continue;
+    const int count = ++seen[*name];
+    source.label = count > 1 ? fmt::format("{} ({})", *name, count) : *name;
+    ++name;
+  }
+}
+
+/// Finds the set of clips or of a results file among the `named` sets of the other sources: by its
+/// own name, or else by its ground truth.
+std::string find_set_of(const Source& source,
+                        const std::map<std::string, const EvaluationResult*>& named) {
+  std::string own = utf8_name(full_path(source.path).stem());
+  if (named.contains(own)) return own;
+  std::vector<std::string> all, matching;
+  for (const auto& [name, result] : named) {
+    all.push_back(name);
+    const auto is_in_source = [&](const ClipResult& theirs) {
+      return std::ranges::any_of(source.results.at("").clips, [&](const ClipResult& ours) {
+        std::error_code error;
+        return ours.name == theirs.name && fs::equivalent(ours.reference, theirs.reference, error);
+      });
+    };
+    if (std::ranges::any_of(result->clips, is_in_source)) matching.push_back(name);
+  }
+  if (matching.size() == 1 || all.size() == 1) return (matching.empty() ? all : matching).front();
+  throw Error(ExitCode::usage,
+              fmt::format("--compare: it is unclear which test set {} belongs to: name it after "
+                          "one of {}",
+                          source.path.string(), fmt::join(all, ", ")));
+}
+
+void assign_sets(std::vector<Source>& sources) {
+  std::map<std::string, const EvaluationResult*> named;
+  for (const Source& source : sources) {
+    for (const auto& [set, result] : source.results) {
+      if (!set.empty()) named.emplace(set, &result);
+    }
+  }
+  for (Source& source : sources) {
+    if (named.empty() || !source.results.contains("")) continue;
+    const std::string set = find_set_of(source, named);
+    source.results[set] = std::move(source.results.extract("").mapped());
+  }
+}
+
+std::string setting_of(const Source& source, const std::string& key, const char* absent) {
+  const auto found = source.settings.find(key);
+  return found == source.settings.end() ? absent : found->second;
+}
+
+/// A run stores the step of its scores in the name of their method.
+std::string scored_step(const Source& run) {
+  static const std::regex step(R"(step (\d+)$)");
+  std::set<std::string> steps;
+  std::vector<std::string> by_set;
+  for (const auto& [set, result] : run.results) {
+    std::smatch found;
+    const std::string text = std::regex_search(result.method, found, step) ? found.str(1) : "?";
+    steps.insert(text);
+    by_set.push_back(fmt::format("{} ({})", text, set));
+  }
+  return steps.size() == 1 ? *steps.begin() : fmt::format("{}", fmt::join(by_set, ", "));
+}
+
+std::vector<std::vector<std::string>> differing_settings(const std::vector<Source>& sources) {
+  std::set<std::string> keys;
+  for (const Source& source : sources) {
+    for (const auto& [key, value] : source.settings) keys.insert(key);
+  }
+  std::vector<std::vector<std::string>> rows;
+  std::vector<std::string> header;
+  for (const std::string& key : keys) {
+    std::vector<std::string> row = {key};
+    header = {"setting"};
+    bool differs_among_seeds = false;
+    for (const Source& source : sources) {
+      if (source.settings.empty()) continue;
+      const std::string value = setting_of(source, key, "not set");
+      if (header.size() > 1 && header.back() == source.label) {
+        differs_among_seeds |= value != row.back();
+        continue;
+      }
+      header.push_back(source.label);
+      row.push_back(value);
+    }
+    const bool differs = std::set(row.begin() + 1, row.end()).size() > 1;
+    if (differs && !differs_among_seeds) rows.push_back(std::move(row));
+  }
+  if (!rows.empty()) rows.insert(rows.begin(), header);
+  return rows;
+}
+
+/// Pairs the runs of equal seeds, if all methods have the same two or more. `seeds` lists those of
+/// each method.
+void add_seed_differences(StudySet& set, const std::vector<std::vector<std::string>>& seeds) {
+  const std::set distinct(seeds.front().begin(), seeds.front().end());
+  const auto has_these = [&](const auto& own) {
+    return std::ranges::is_permutation(own, distinct);
+  };
+  if (distinct.size() < 2 || distinct.contains("") || !std::ranges::all_of(seeds, has_these))
+    return;
+  for (const MetricInfo& metric : set.methods.front().metrics) {
+    for (std::size_t i = 1; i < seeds.size(); ++i) {
+      const std::string& key = metric.key;
+      if (!set.methods[0].means.contains(key) || !set.methods[i].means.contains(key)) continue;
+      std::vector<double> differences;
+      for (std::size_t n = 0; n < seeds[i].size(); ++n) {
+        const auto partner = std::ranges::find(seeds[0], seeds[i][n]) - seeds[0].begin();
+        differences.push_back(set.seeds[i][n].at(key) - set.seeds[0][partner].at(key));
+      }
+      const auto paired = summarise_differences(metric, set.methods[i].method, differences);
+      if (paired.clips > 0) set.seed_differences.push_back(paired);
+    }
+  }
+}
+
+std::vector<PublishedRow> requested_rows(const std::string& table, const std::string& set,
+                                         bool is_only_set) {
+  const fs::path folder = configs_folder("published");
+  if (table.empty()) return find_published_rows(folder, set);
+  std::vector<PublishedRow> rows = published_rows(folder, table);
+  if (!is_only_set && !config::small_letters(table).starts_with(config::small_letters(set)))
+    return {};
+  return rows;
+}
+
+/// Moves the sources' results on the set `name` into their comparison.
+StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
+                        const StudyOptions& options, const std::vector<PublishedRow>& published) {
+  std::vector<EvaluationResult> results;
+  std::vector<std::vector<std::string>> seeds;
+  std::vector<std::string> notes;
+  fs::path bicubic;
+  for (Source& source : sources) {
+    if (!source.results.contains(name)) {
+      notes.push_back(fmt::format("{} has no scores on this set", source.path.string()));
+      continue;
+    }
+    if (results.empty() || results.back().method != source.label) seeds.emplace_back();
+    seeds.back().push_back(setting_of(source, "seed", ""));
+    results.push_back(std::move(source.results.at(name)));
+    results.back().method = source.label;
+    const fs::path stored = source.folder / kBicubicMethod / (name + ".json");
+    if (bicubic.empty() && !source.run.empty() && fs::exists(stored)) bicubic = stored;
+  }
+  if (std::ranges::count(sources, kBicubicMethod, &Source::label) > 0) bicubic.clear();
+  if (!bicubic.empty()) results.emplace_back(read_results(bicubic)).method = kBicubicMethod;
+  if (!published.empty()) results.front().published = published;
+  StudySet set{compare(std::move(results), options.allows_other_frames), name};
+  set.has_stored_bicubic = !bicubic.empty();
+  set.notes.insert(set.notes.begin(), notes.begin(), notes.end());
+  add_seed_differences(set, seeds);
+  set.published = comparable_rows(published, set.methods, set.notes);
+  if (options.published && published.empty()) {
+    set.notes.emplace_back("no published table has the name of this set: pass --published SET");
+  }
+  for (EvaluationResult& method : set.methods) fit_published_rows(method);
+  return set;
+}
+
+}  // namespace
+
+Study compare_sources(std::vector<Source> sources, const StudyOptions& options) {
+  label_sources(sources);
+  assign_sets(sources);
+  Study study;
+  std::map<std::string, std::size_t> position;
+  std::map<std::string, std::set<std::string>> methods_by_set;
+  for (const Source& source : sources) {
+    if (position.emplace(source.label, position.size()).second)
+      study.methods.push_back(source.label);
+    for (const auto& [set, result] : source.results) methods_by_set[set].insert(source.label);
+  }
+  if (study.methods.size() > 1 &&
+      std::ranges::all_of(methods_by_set, [](const auto& set) { return set.second.size() == 1; })) {
+    std::vector<std::string> facts;
+    facts.reserve(methods_by_set.size());
+    for (const auto& [set, methods] : methods_by_set)
+      facts.push_back(*methods.begin() + " has " + set);
+    throw Error(ExitCode::usage,
+                fmt::format("--compare: no two methods share a test set ({}). Score them on the "
+                            "same set with oasis-eval --model RUN --dataset SET",
+                            short_list(facts, 6)));
+  }
+  std::ranges::stable_sort(sources, {},
+                           [&](const Source& source) { return position[source.label]; });
+  for (const Source& source : sources) {
+    if (source.run.empty()) continue;
+    study.runs.push_back(
+        {source.label, source.run, setting_of(source, "seed", "?"), scored_step(source)});
+  }
+  study.settings = differing_settings(sources);
+  for (const auto& [name, methods] : methods_by_set) {
+    std::vector<PublishedRow> published;
+    if (options.published)
+      published = requested_rows(*options.published, name, methods_by_set.size() == 1);
+    try {
+      study.sets.push_back(compare_on_set(name, sources, options, published));
+    } catch (const Error& error) {
+      throw Error(error.code(), name.empty() ? error.what() : name + ": " + error.what());
+    }
+  }
+  return study;
+}
+
+}  // namespace oasis::eval

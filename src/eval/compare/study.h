@@ -1,0 +1,50 @@
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "eval/compare/sources.h"
+#include "eval/comparison.h"
+
+namespace oasis::eval {
+
+/// The name of the baseline whose scores a run stores beside its own.
+inline constexpr const char* kBicubicMethod = "bicubic";
+
+struct StudyOptions {
+  bool allows_other_frames = false;  ///< see `find_other_frames`
+  /// The published table to add. An empty name selects the table of each set's own name.
+  std::optional<std::string> published = {};
+};
+
+struct ComparedRun {
+  std::string method;
+  std::filesystem::path path;
+  std::string seed;
+  std::string step;  ///< the step that was scored, or one for each set if they differ
+};
+
+struct StudySet : SeedComparison {
+  std::string name = {};  ///< empty if only clips and results files are compared
+  /// The differences between runs of equal seeds. `wins` and `clips` count seeds.
+  std::vector<PairedDifference> seed_differences = {};
+  std::vector<PublishedRow> published = {};  ///< only the comparable values
+  bool has_stored_bicubic = false;           ///< It is the last method, and has no clips.
+};
+
+/// All that `--compare` finds: several methods, each with its seeds, on several test sets.
+struct Study {
+  std::vector<std::string> methods;  ///< in the given order, without the stored bicubic
+  std::vector<StudySet> sets;
+  std::vector<ComparedRun> runs;
+  /// A table of the settings in which the methods' runs differ, with a header. It may be empty.
+  std::vector<std::vector<std::string>> settings;
+};
+
+/// Compares sources whose `results` are filled. Those with the same label are seeds of one method.
+/// Throws `oasis::Error` (usage) as `compare` does, and if no two methods share a set.
+Study compare_sources(std::vector<Source> sources, const StudyOptions& options);
+
+}  // namespace oasis::eval
