@@ -3,13 +3,12 @@
 import json
 import os
 import re
-import runpy
 import subprocess
 from pathlib import Path
 
 from programs import ROOT, ProgramTest, settings
 
-SETTINGS = ["data.train=train.mkv", "data.width=64", "data.height=64", "data.frames=5", "train.validation_frames=5",
+SETTINGS = ["data.train=train.mkv", "data.width=64", "data.height=64", "data.frames=5",
             "train.steps=1", "batch.global=1", "batch.micro=1", "projector_init_samples=2", "precision=fp32",
             "optimizer.warmup=0", "loss.lpips=off", "routing_samples=2", "data.ahead=1"]
 BENCH = """echo '{"stages": [{"name": "dit", "median_seconds": 1}]}'"""
@@ -27,25 +26,28 @@ class Ablate(ProgramTest):
         self.make_clip("lq/a.mkv", "testsrc=size=64x64,scale=16:16", frames=9)
         self.wrap_program("oasis-train")
         self.wrap_program("oasis-models")
+        self.wrap_program("oasis-eval")
         self.write_program("oasis-bench", BENCH)
 
     def script(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([ROOT / "scripts/ablate", "out", *arguments, "--hq", "hq", "--lq", "lq"], cwd=self.folder, text=True,
+        return subprocess.run([ROOT / "scripts/ablate", "out", *arguments], cwd=self.folder, text=True,
                               env=os.environ | {"OASIS_BIN_DIR": "bin"}, capture_output=True, check=False)
 
     def ablate(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return self.script(*arguments, "--seeds", "2", "--time", "16x16x5", "--threads", "1", *settings(*SETTINGS))
+        return self.script(*arguments, "--hq", "hq", "--lq", "lq", "--seeds", "2", "--threads", "1", *settings(*SETTINGS))
 
     def test_trains_shuffles_chains_and_resumes(self) -> None:
         # The real oasis-bench runs only once, because each call spends over a second on measuring the machine.
         self.wrap_program("oasis-bench", f"if [ -e timed ]; then {BENCH}; exit; fi; touch timed")
         variants = ["ablation/mini/routed", "ablation/mini/routed:shuffled",
-                    "ablation/mini/both-stages-first+ablation/mini/both-stages"]
+                    "ablation/mini/both-stages-first+ablation/mini/both-stages", "--time", "16x16x5"]
         first = self.ablate(*variants)
         self.assertEqual(first.returncode, 0, first.stderr)
-        for name in ("routed", "routed-shuffled", "both-stages"):
-            self.assertRegex(first.stdout, rf"\| {name}( \| [\d.-]+ ± [\d.]+){{5}} \|")
-        self.assertNotRegex(first.stdout, r"\| routed \| [\d.]+ ± 0\.000 ")
+        table = (self.folder / "out/table.md").read_text()
+        self.assertIn("| bicubic | routed | routed-shuffled | both-stages |", table)
+        self.assertRegex(table, r"PSNR ↑ \|[^|]+(\|[^|]+ ± [^|]+){3}\|")
+        self.assertIn("The DiT of both-stages takes 1.000 s", table)
+        self.assertRegex(first.stdout, r"psnr_rgb +both-stages .* of 2 seeds")
 
         out = self.folder / "out"
         routed, shuffled = (patterns(out / name / "seed0/last/model/head_map.yaml") for name in ("routed", "routed-shuffled"))
@@ -54,7 +56,8 @@ class Ablate(ProgramTest):
         self.assertIn("start: out/both-stages/seed1/part1/model", first.stderr)
 
         again = self.ablate(*variants)
-        self.assertEqual((again.stdout, again.stderr), (first.stdout, ""))
+        self.assertEqual(again.stdout.split("The DiT")[0], first.stdout.split("The DiT")[0])
+        self.assertNotIn("start:", again.stderr)
         other = self.ablate(*variants, "--set", "optimizer.lr=1e-5")
         self.assertIn("trained with other options", other.stderr)
 
@@ -70,6 +73,7 @@ class Ablate(ProgramTest):
         first = self.ablate("mine.yaml")
         self.assertEqual(first.returncode, 0, first.stderr)
         self.assertIn("LPIPS is not scored", first.stderr)
+        self.assertNotIn("DiT", first.stdout)
         for name, old, new, message in (("parent.yaml", "e-6", "e-2", "optimizer.lr: 1.0e-6 -> 1.0e-2"),
                                         ("degrade.yaml", "scale: 4, ", "", "degradation: degrade.yaml")):
             (self.folder / name).write_text(files[name].replace(old, new))
@@ -85,14 +89,22 @@ class Ablate(ProgramTest):
         record.write_text(json.dumps(stored))
         self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
 
-    def test_variants_with_other_crops_are_refused_before_training(self) -> None:
-        self.assertIn("data.width: 128 -> 160", self.script("ablation/mini/baseline", "mini-stage1").stderr)
+    def test_variants_that_cannot_be_compared_are_refused_before_training(self) -> None:
+        (self.folder / "scored.yaml").write_text("base: mini-stage1.yaml\nevaluation: {datasets: [.]}\n")
+        self.assertIn("evaluation.datasets: not set -> [.]", self.script("mini-stage1", "scored.yaml").stderr)
+        self.assertIn("pass --hq and --lq", self.script("mini-stage1").stderr)
         self.assertFalse((self.folder / "out").exists())
 
-    def test_differences_are_paired_by_seed(self) -> None:
-        script = runpy.run_path(str(ROOT / "scripts/ablate"))
-        for degrees, quantile in ((1, 12.706), (2, 4.303), (5, 2.571), (30, 2.042)):
-            self.assertAlmostEqual(script["t_quantile"](degrees), quantile, delta=2e-3)
-        results = {name: [{"psnr_y": psnr, "gain_db": 1, "lpips_vgg": psnr / 100} for psnr in scores]
-                   for name, scores in (("a", (20, 25, 30)), ("b", (20.1, 25.2, 30.3)))}
-        self.assertIn("| b - a | +0.200 ± 0.248 | +0.0020 ± 0.0025 |", script["table"](results))
+    def test_a_program_trains_without_the_test_clips_of_the_last_configuration(self) -> None:
+        (self.folder / "scored.yaml").write_text("base: ablation/mini/baseline.yaml\nevaluation: {datasets: [set]}\n")
+        (self.folder / "train.py").write_text("import os, sys\nos.execv('bin/mine', sys.argv)\n")
+        for folder in ("videos", "set"):
+            (self.folder / folder).mkdir()
+        for source, target in (("hq", "set/hq"), ("lq", "set/lq"), ("train.mkv", "videos/train.mkv"), ("bin/oasis-train", "bin/mine")):
+            (self.folder / source).rename(self.folder / target)
+        (self.folder / "videos/leak.mkv").symlink_to("../set/hq/a.mkv")
+        done = self.script("ablation/mini/baseline+scored.yaml", "--program", "train.py", "--seeds", "2", "--threads", "1",
+                           *settings(*SETTINGS, "data.train=videos"))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, r"\nset +scored +[\d.]+ ± ")
+        self.assertEqual(done.stderr.count("1 clip left out of training"), 4)
