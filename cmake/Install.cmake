@@ -24,7 +24,6 @@ install(EXPORT oasis NAMESPACE oasis:: DESTINATION ${package} FILE oasis-targets
 install(DIRECTORY ${system_fmt_parent}/fmt DESTINATION lib/oasis/system_fmt)
 configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/oasis-config.cmake.in ${PROJECT_BINARY_DIR}/oasis-config.cmake
                               INSTALL_DESTINATION ${package})
-# A release keeps what its predecessor documents, so 0.2 also satisfies find_package(oasis 0.1).
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/oasis-config-version.cmake COMPATIBILITY SameMajorVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/oasis-config-version.cmake COMPATIBILITY SameMinorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/oasis-config.cmake ${PROJECT_BINARY_DIR}/oasis-config-version.cmake
               ${PROJECT_SOURCE_DIR}/cmake/ThirdParty.cmake DESTINATION ${package})

@@ -2,7 +2,7 @@
 # one (tests/install.cmake).
 cmake_minimum_required(VERSION 3.25)
 project(public_headers CXX)
-find_package(oasis 0.1 REQUIRED) # later releases satisfy a request for an earlier one
+find_package(oasis REQUIRED)
 cmake_path(SET include NORMALIZE ${oasis_DIR}/../../../include)
 
 file(READ ${PROJECT_SOURCE_DIR}/../../docs/library.md page)
