@@ -27,6 +27,12 @@ bool has_direction(const DegradationOptions& options) {
   });
 }
 
+bool has_registered_operator(const DegradationOptions& options) {
+  return std::ranges::any_of(options.operators, [](const OperatorOptions& op) {
+    return std::holds_alternative<RegisteredOptions>(op.kind);
+  });
+}
+
 DegradationOptions default_options() {
   DegradationOptions options;
   options.operators = {

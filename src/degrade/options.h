@@ -140,6 +140,9 @@ struct DegradationOptions {
 /// anisotropic blur whose range of `theta` is not a multiple of 180 degrees.
 bool has_direction(const DegradationOptions& options);
 
+/// Whether the degradation runs a user's code.
+bool has_registered_operator(const DegradationOptions& options);
+
 /// The values of the keys that a file omits. They do not follow edits of the shipped files.
 DegradationOptions default_options();
 

@@ -1,5 +1,6 @@
 """Tests of degradation operators that are written in Python."""
 
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -8,7 +9,7 @@ from torch import Tensor
 
 import oasis_vsr as ov
 from small_run import train, weights, write_pipeline
-from support import make_clip
+from support import ffmpeg, make_clip
 
 HQ = make_clip(3, 32, 32)
 
@@ -55,6 +56,22 @@ def test_the_generator_depends_on_the_sample_but_not_on_the_loader_threads() -> 
     for threads in (1, 4):
         train(write_pipeline("{op: grain}"), f"data.threads={threads}", f"output=on{threads}")
     assert weights("on1") == weights("on4")
+
+
+@pytest.mark.usefixtures("training_inputs")
+def test_a_new_run_does_not_reuse_a_head_map_that_an_operator_has_shaped(capfd: pytest.CaptureFixture[str]) -> None:
+    def fail(_: ov.LossInputs) -> Tensor:
+        raise LookupError
+
+    # Videos are routed without the degradation, but photos are routed on the training samples.
+    Path("photos").mkdir()
+    ffmpeg("-f", "lavfi", "-i", "mandelbrot=size=256x256", "-frames:v", 1, "photos/a.png")
+    settings = "start=wan-mini", "head_map=start", "data.train=photos", "data.stills=motion", "routing_samples=1"
+    ov.register_operator("grain", grain)
+    for _ in range(2):
+        with pytest.raises(LookupError):
+            train(*settings, write_pipeline("{op: grain}"), losses=lambda _: {"fail": fail})
+        assert "heads stay global" in capfd.readouterr().err
 
 
 @pytest.mark.parametrize(

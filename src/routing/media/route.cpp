@@ -97,13 +97,6 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
   return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
 
-bool has_registered_operator(const degrade::Pipeline* pipeline) {
-  return pipeline != nullptr &&
-         std::ranges::any_of(pipeline->options().operators, [](const auto& entry) {
-           return std::holds_alternative<degrade::RegisteredOptions>(entry.kind);
-         });
-}
-
 /// Random subsets of all videos; the first two share none.
 std::vector<std::vector<std::int64_t>> draw_subsets(VideoScorer& scorer, std::int64_t videos,
                                                     const RouteOptions& options) {
@@ -276,12 +269,13 @@ RouteReport route(const RouteOptions& requested) {
   }
   const bool by_output = options.score == Score::output;
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
+  const auto& pipeline = options.clip.pipeline;
+  const std::string user_code = pipeline && has_registered_operator(pipeline->options())
+                                    ? program_hash()
+                                    : model::user_code_hash(about, patterns);
   const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
                               fingerprint(options, model_options, folder, about, weights),
-                              catalogue::SettingsHash(std::vector{folder}),
-                              has_registered_operator(options.clip.pipeline.get())
-                                  ? program_hash()
-                                  : model::user_code_hash(about, patterns));
+                              catalogue::SettingsHash(std::vector{folder}), user_code);
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report = begin_report(folder, model_options);

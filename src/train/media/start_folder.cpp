@@ -141,6 +141,14 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
   return map;
 }
 
+/// Whether a run without a checkpoint routes on samples that a user's operator degrades. That code
+/// may have changed since an earlier attempt saved its head map.
+bool routes_through_user_code(const TrainConfig& config) {
+  if (!CheckpointFolder(config.output).steps().empty()) return false;
+  const auto pipeline = make_pipeline(config);
+  return pipeline && has_registered_operator(pipeline->options()) && !index_with_videos(config);
+}
+
 /// The map with which the run trains. `head_map: start` without a map in the start folder is that
 /// of a trained model, all global. For an untrained one, or where the configuration asks for
 /// another share of global heads, `routing::route` finds a map on some of the training videos
@@ -148,13 +156,13 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
 /// map and picture also in the output folder, where a resumed run finds them again.
 std::string prepare_head_map(const TrainConfig& config,
                              std::shared_ptr<const data::SampleSource> source, std::int64_t samples,
-                             c10::Device device, const Warn& warn) {
+                             c10::Device device, bool leads, const Warn& warn) {
   const model::ModelDescription about = describe_start(config);
   const std::filesystem::path file = resolve_head_map(config, about, config.output);
   if (config.head_map != "start" || is_named_head_map(file)) return file;
   routing::RouteOptions options;
   if (config.rho) options.rho = {*config.rho};
-  if (std::filesystem::exists(file) &&
+  if (std::filesystem::exists(file) && !(leads && routes_through_user_code(config)) &&
       nn::read_head_map(file, about.dit.layers, about.dit.num_heads).rho == options.rho.front()) {
     const std::string changes =
         ignored_changes(config, R"(routing_samples|data\.(train.*|frames|width|height))");
@@ -275,7 +283,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
       return fit_projector(run, source, samples, device);
     };
     const auto route_heads = [&](const TrainConfig& run, std::int64_t samples) {
-      return prepare_head_map(run, source, samples, device, warn);
+      return prepare_head_map(run, source, samples, device, placement.rank == 0, warn);
     };
     std::filesystem::path start;
     // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
