@@ -6,6 +6,7 @@ install(DIRECTORY ${OASIS_BUNDLED_MODELS} DESTINATION share/oasis/models)
 install(FILES ${PROJECT_SOURCE_DIR}/models/catalogue.yaml DESTINATION share/oasis/models)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/cmake/copyright
         DESTINATION ${documents})
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${documents})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/configs/ DESTINATION share/oasis/configs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/samples/train ${PROJECT_SOURCE_DIR}/samples/test DESTINATION share/oasis/samples)
 foreach(file README.md noisy.mp4 sample.mp4)

@@ -2,7 +2,7 @@
 set(component COMPONENT python EXCLUDE_FROM_ALL)
 install(TARGETS oasis_python DESTINATION oasis_vsr/lib ${component})
 install(FILES ${package}/lib/build.json ${package}/lib/cuda_obstacle.txt DESTINATION oasis_vsr/lib ${component})
-install(DIRECTORY ../configs DESTINATION oasis_vsr/share ${component})
+install(DIRECTORY ../configs ../docs DESTINATION oasis_vsr/share ${component})
 install(DIRECTORY ${OASIS_BUNDLED_MODELS} DESTINATION oasis_vsr/share/models ${component})
 install(FILES ../models/catalogue.yaml DESTINATION oasis_vsr/share/models ${component})
 install(DIRECTORY ../samples DESTINATION oasis_vsr/share ${component} REGEX "/samples/(out|make)$" EXCLUDE)

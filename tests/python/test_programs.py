@@ -118,6 +118,7 @@ def test_a_program_learns_its_python_and_keeps_the_path(env: Environment) -> Non
 
 def test_the_programs_train_route_upscale_and_score(env: Environment) -> None:
     installed = contents(env.package / "share")
+    assert (env.package / "share/docs/training.md").is_file()
     env.run("oasis-route", *ROUTE, "--device", "cpu", "--out", "routing")
     routed = ["--set", "head_map=routing/head_map.yaml"]
     env.run("oasis-train", *TRAIN, *routed, "--set", "train.steps=2", "--processes", 2)
