@@ -150,6 +150,7 @@ def compare_lora(options: argparse.Namespace) -> None:
         second_step = second_step_of_oasis(options, work)
         peer = Peer(work, dit)
         require_agreement(second_step, peer.step())  # which also warms up the peer
+        # A machine's speed drifts, so the peer is timed before, between and after the two runs of OASIS.
         ours, theirs = {}, [time_peer(peer.step)]
         for heads, head_map in {"routed": work / "routed.yaml", "global": "all_global"}.items():
             ours[heads] = time_oasis(options, work, head_map)

@@ -18,11 +18,13 @@ struct PartTaken : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// The temporary file into which one process downloads `target`, named `target` + ".RANDOM.part".
+/// A download in progress. The bytes go to a temporary "part" file, which `finish` renames to
+/// `target`. Each process has its own part file: for `x.pth`, it is `x.pth.RANDOM.part`.
 ///
-/// To resume a download, a process renames the largest existing part file to its own name. Without
-/// working file locks, that file's owner may still be running; the owner then gets `PartTaken`.
-/// Overlapping writes are harmless, because both write the same bytes at the same offsets.
+/// To resume an interrupted download, a process takes over the largest part file by renaming it.
+/// If file locks do not work, the process that wrote that file may still be running, and then gets
+/// `PartTaken`. If both still write for a moment, no harm is done: they write the same bytes at the
+/// same offsets.
 class PartFile {
  public:
   /// What to do with existing part files of the same target: continue the largest and delete the

@@ -62,6 +62,7 @@ at::Tensor in_bt709(const at::Tensor& light, int primaries) {
 }
 
 /// Compresses luminance in cd/m2 from a display's `peak` to `kPeak`, with the curve of BT.2390.
+/// The curve is as in libplacebo's src/tone_mapping.c (https://github.com/haasn/libplacebo).
 at::Tensor tone_mapped(const at::Tensor& light, double peak) {
   const double top = pq_of_light(peak), end = pq_of_light(kPeak) / top;
   const double knee = 1.5 * end - 0.5;

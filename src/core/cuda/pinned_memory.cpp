@@ -89,7 +89,9 @@ void warn_of_pageable_memory(cudaError_t reason) {
 void allow_pageable_fallback() {
   static std::once_flag once;
   std::call_once(once, [] {
-    // The wrapper would hide what newer versions of torch have added to their allocator.
+    // The wrapper would hide what newer versions of torch have added to their allocator. Inside
+    // Python it is therefore installed only under WSL, which limits pinned memory (on some machines
+    // to 0.5 GB).
     const bool under_wsl = ::access("/dev/dxg", F_OK) == 0;
     if (inside_python() && !under_wsl) return;
     // Never destroyed: LibTorch may allocate until the process ends.

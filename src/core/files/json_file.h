@@ -9,8 +9,9 @@
 #include "core/files/input_limits.h"
 #include "oasis/core/error.h"
 
-/// Parses all JSON input, in time and memory linear in its length. The template parameter `Json` is
-/// `nlohmann::json`, or `nlohmann::ordered_json` to keep the order of keys.
+// The JSON reader for every input file. Its time and memory are linear in the length of the text,
+// so that a damaged or malicious file cannot hang a program.
+
 namespace oasis {
 
 struct JsonLimits {
@@ -26,7 +27,8 @@ class InvalidJson : public Error {
 };
 
 /// Parses one UTF-8 JSON value, and rejects duplicate keys. Throws an `Error` (unreadable_input)
-/// whose message begins with `where` and names the defect or the exceeded limit.
+/// whose message begins with `where` and names the defect or the exceeded limit. `Json` is
+/// `nlohmann::json`, or `nlohmann::ordered_json` to keep the order of keys.
 template <typename Json = nlohmann::json>
 Json parse_json(std::string_view text, const std::string& where, const JsonLimits& most = {});
 

@@ -122,6 +122,7 @@ void write_cache(const fs::path& path, const Json& settings, const Known& known)
 }
 
 // The sound ones among `files` that an earlier run has read. An unreadable cache counts as empty.
+// A clip that failed to index is tried again in every run.
 Known read_cache(const fs::path& path, const Json& settings,
                  const std::map<std::string, fs::path>& files) {
   Known known;

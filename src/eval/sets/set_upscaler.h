@@ -82,7 +82,7 @@ class SetUpscaler {
   const infer::ModelRecord& identity() const { return identity_; }
 
  private:
-  /// Sets the members that follow from `models_`.
+  /// Sets `scale_` and `full_size_` from the loaded `models_`. Both constructors call it.
   void inspect_models();
   infer::UpscaleRun make_run(const ClipSizes& sizes, const media::VideoInfo& lq, bool quiet) const;
   ClipSizes sizes_of(const ClipPair& clip) const;

@@ -47,6 +47,7 @@ std::span<const std::uint8_t> new_extradata(const AVPacket& packet) {
 
 /// Finds frame sizes and interlacing in the key frames of a video stream. For most codecs, FFmpeg's
 /// parsers read both from the headers. For the others, a bounded sample of key frames is decoded.
+/// In VP9, MPEG-4 Part 2, H.263 and MJPEG, a very short run of larger frames can thus be missed.
 class KeyFrameWatch {
  public:
   KeyFrameWatch(const AVStream& stream, double seconds)

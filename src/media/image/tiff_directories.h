@@ -3,7 +3,9 @@
 #include <filesystem>
 #include <string>
 
-/// Checks that need all image file directories (IFDs) of a TIFF file. FFmpeg reads only the first.
+// A TIFF file can hold several images, each described by an image file directory (IFD). FFmpeg
+// reads only the first. The functions here read all of them, to find what FFmpeg would miss.
+
 namespace oasis::media {
 
 /// Whether a TIFF file holds undeveloped sensor data in any of its directories.

@@ -129,6 +129,7 @@ void Trainer::Loop::begin() {
   reporter_.set_paused(false);
 }
 
+// A resumed run repeats a validation that was interrupted, even if no step is left to train.
 int Trainer::Loop::run_missed_validation() {
   if (state_.step == 0 || !validator_.is_due(state_.step)) return 0;
   if (!validator_.is_missing(state_.step)) return evaluate();
@@ -220,7 +221,8 @@ void Trainer::Loop::save_after_data_failure() {
 DryRun Trainer::Loop::dry_run() try {
   training_.start_loader(0);
   // The model is updated once every `updates` steps (`optimizer.critic_updates`), first at step
-  // `first`. The other steps train only the critic, such as a discriminator.
+  // `first`. The other steps train only the critic, such as a discriminator. Both kinds of step
+  // are timed.
   const std::int64_t first = config_.optimizer.next_model_step(0), updates = first + 1;
   bool finite = true;
   const auto seconds_of = [&](std::int64_t step, std::int64_t decoded) {

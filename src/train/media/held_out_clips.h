@@ -24,7 +24,8 @@ void report_held_out(const TrainConfig& config, const std::vector<data::HeldOutC
 void resume_held_out(TrainConfig& config);
 
 /// Adds the test clips among `clips` to `config.data.held_out`, and warns of those that earlier
-/// steps of the run used.
+/// steps of the run used. They stay out for the rest of the run, even if it is resumed without its
+/// `evaluation` section.
 void remember_test_clips(TrainConfig& config, const std::vector<data::HeldOutClip>& clips,
                          const Warn& warn);
 

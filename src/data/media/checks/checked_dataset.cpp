@@ -97,6 +97,7 @@ void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signat
   std::vector<DatasetClip*> stated;
   std::vector<ClipRefs> pairs;
   for (DatasetClip& clip : dataset.clips) {
+    // Pairs from `oasis-data pack --whole` need no check: each LQ clip was made from its HQ clip.
     if (!clip.stated || !clip.lq || is_packed({&clip.hq, &*clip.lq}, sets)) continue;
     stated.push_back(&clip);
     pairs.emplace_back(&clip.hq, &*clip.lq);
