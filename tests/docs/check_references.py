@@ -13,7 +13,7 @@ CITING_FOLDERS = ["src", "include", "kernels", "tools", "scripts", "configs", "e
 
 # A key is read as `node.number("key"...)` or through a helper, as `read(node, "key"...)`.
 KEY_READ = re.compile(
-    r'(?:\.(?:has|child|texts?|numbers?|integers?|boolean|choice|items|item_rows)\('
+    r'(?:\.(?:has|child|texts?|numbers?|integers?|boolean|choice(?:<[\w:]+>)?|items|item_rows)\('
     r'|\((?:node|root|entry|block), )"(\w+)"'
     r'|\{"(\w+)", &'  # a list of keys and the members they fill
 )
