@@ -31,8 +31,8 @@ std::string with_tilde(std::string text) {
     const std::filesystem::path plain = (folder / "").parent_path();
     if (!plain.is_absolute() || !plain.has_relative_path()) continue;
     const std::string name = std::regex_replace(plain.string(), special, R"(\$&)");
-    text =
-        std::regex_replace(text, std::regex(R"((^|[^\w./~-]))" + name + R"((?!\.?[\w-]))"), "$1~");
+    const std::regex whole_name(fmt::format(R"((^|[^\w./~-]){}(?!\.?[\w-]))", name));
+    text = std::regex_replace(text, whole_name, "$1~");
   }
   return text;
 }
