@@ -104,7 +104,7 @@ TEST_F(Distilling, TheLossFallsAndOnlyTheDecoderChanges) {
 }
 
 TEST_F(Distilling, RefusesATeacherOfOtherLatentsOrWithoutAWanDecoder) {
-  model::ModelDescription other = testing::smallest_with_vae();
+  model::ModelDescription other = testing::smallest_model();
   other.vae.latents_mean.assign(other.vae.z_dim, 1);
   other.vae.latents_std.assign(other.vae.z_dim, 1);
   model::initialise_model_folder(folder_ / "other", other, 3);
@@ -114,11 +114,7 @@ TEST_F(Distilling, RefusesATeacherOfOtherLatentsOrWithoutAWanDecoder) {
   TrainConfig run = config(0.5);
   run.start = folder_ / "other";
   EXPECT_THAT(error_for(run), ::testing::HasSubstr("different latent space"));
-  // A folder of a light decoder that also has an encoder, as conversion with --taehv makes it.
-  model::ModelDescription light = testing::smallest_model();
-  light.vae.dim = 4;
-  model::initialise_model_folder(folder_ / "light", light, 3);
-  EXPECT_THAT(error_for(config(0.5, "light")), ::testing::HasSubstr("not a Wan decoder"));
+  EXPECT_THAT(error_for(config(0.5, "student")), ::testing::HasSubstr("not a Wan decoder"));
 }
 
 }  // namespace

@@ -90,14 +90,14 @@ class DecoderDistillationRun final : public OasisRun {
                               "the start model (see latent in their model.yaml)",
                               teacher_.string()));
     }
-    TeacherVae teacher{model::load_encoder(folder, about, options), nullptr};
-    if (share_ == 0) return teacher;
-    if (!about.decoder->is_vae()) {
+    if (share_ > 0 && !about.decoder->is_vae()) {
       throw Error(ExitCode::usage,
                   fmt::format("distil.teacher: the decoder of {} is not a Wan decoder; set "
                               "distil.share to 0 to train on HQ alone, or choose another folder",
                               teacher_.string()));
     }
+    TeacherVae teacher{model::load_encoder(folder, about, options), nullptr};
+    if (share_ == 0) return teacher;
     teacher.decoder = model::load_decoder(folder, about, options, model::WeightsChoice::raw);
     return teacher;
   }
