@@ -9,6 +9,8 @@
 #include "config/read_value.h"
 #include "core/files/home_path.h"
 #include "core/precision.h"
+#include "model/model_files.h"
+#include "model/oasis/network.h"
 #include "oasis/core/error.h"
 #include "train/kinds/oasis.h"
 
