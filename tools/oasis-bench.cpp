@@ -324,8 +324,8 @@ int run(int argc, char** argv) {
   keep_freed_memory();  // as the other programs do
   const bench::Json report = measure();
   const bool to_stdout = app.get_subcommands().front()->count("--json") > 0 && json.empty();
-  const std::string text = without_passwords(report.dump(2) + "\n");
-  fmt::print("{}", to_stdout ? text : without_passwords(bench::as_text(report)));
+  const std::string text = without_secrets(report.dump(2) + "\n");
+  fmt::print("{}", to_stdout ? text : without_secrets(bench::as_text(report)));
   if (!json.empty()) write_file(json, text);
   return 0;
 }

@@ -117,7 +117,7 @@ model::Credit Entry::credit() const {
   const File& first = sources.front().front();
   return {name, licence,
           fmt::format("{} by {}, {}", name, author,
-                      without_passwords((first.archive ? *first.archive : first).from))};
+                      without_secrets((first.archive ? *first.archive : first).from))};
 }
 
 Catalogue Catalogue::read(const fs::path& file) {

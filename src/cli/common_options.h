@@ -124,7 +124,7 @@ inline void add_output_key_option(CLI::App& app, std::vector<std::string>& overr
 
 /// Writes the `--json` output to `file` or, if that is empty, to standard output.
 inline void write_json(std::string text, const std::string& file) {
-  text = without_passwords(std::move(text));
+  text = without_secrets(std::move(text));
   if (file.empty()) {
     fmt::print("{}", text);
   } else if (std::ofstream stream(file); !(stream << text << std::flush)) {

@@ -160,7 +160,7 @@ HomeAsTilde::HomeAsTilde() { hides_home = true; }
 HomeAsTilde::~HomeAsTilde() { hides_home = false; }
 
 void print(Stream stream, std::string_view text) {
-  std::string lines = without_passwords(std::string(text));
+  std::string lines = without_secrets(std::string(text));
   if (hides_home) lines = with_tilde(std::move(lines));
   const auto [screen, log] = outputs_of(stream);
   if (log >= 0) write_whole(log, lines);

@@ -27,7 +27,7 @@ std::string shorten(std::string_view text, std::size_t max_columns);
 
 /// Writes whole lines in one piece. On a terminal, they first erase the progress row, even that of
 /// another process, and their "warning:" and "error:" are coloured unless `NO_COLOR` is set. The
-/// passwords of URLs are never written.
+/// passwords and queries of URLs are never written.
 void print(Stream stream, std::string_view text);
 
 /// While an instance lives, `print` writes `~` for the home folder.

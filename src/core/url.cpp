@@ -1,7 +1,11 @@
 #include "core/url.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <string_view>
+#include <utility>
+
+#include "core/files/sha256.h"
 
 namespace oasis {
 namespace {
@@ -21,10 +25,6 @@ std::size_t password_length(std::string_view text) {
   return is_port || sign == kNone ? 0 : sign;
 }
 
-}  // namespace
-
-bool is_url(const std::string& name) { return name.find("://") < name.find('/'); }
-
 std::string without_passwords(std::string text) {
   // A URL that was normalised as a path has only one slash after its scheme.
   for (std::size_t at = text.find(":/"); at != std::string::npos; at = text.find(":/", at + 1)) {
@@ -34,6 +34,36 @@ std::string without_passwords(std::string text) {
     if (length > 0) text.replace(colon + 1, length, "PASSWORD");
   }
   return text;
+}
+
+std::string without_queries(const std::string& text) {
+  std::string shown;
+  std::size_t copied = 0;
+  for (std::size_t at = text.find(":/"); at != std::string::npos; at = text.find(":/", at)) {
+    const std::size_t start = at;
+    at = std::min(text.find_first_of(" \t\r\n\"'\\", start), text.size());
+    std::string_view url = std::string_view(text).substr(start, at - start);
+    url = url.substr(0, url.find_last_not_of(":;,.)") + 1);  // The sentence's punctuation stays.
+    const std::size_t mark = url.find('?');
+    if (mark == std::string_view::npos || mark + 1 == url.size()) continue;
+    shown.append(text, copied, start + mark - copied).append("?QUERY");
+    copied = start + url.size();
+  }
+  return shown.append(text, copied);
+}
+
+}  // namespace
+
+bool is_url(const std::string& name) { return name.find("://") < name.find('/'); }
+
+std::string without_secrets(std::string text) {
+  return without_queries(without_passwords(std::move(text)));
+}
+
+std::string comparable_without_secrets(std::string text) {
+  text = without_passwords(std::move(text));
+  const std::string shown = without_queries(text);
+  return shown == text ? text : shown + " " + Sha256().add(text).finish();
 }
 
 }  // namespace oasis

@@ -74,7 +74,7 @@ void require_writable_page(const fs::path& page) try {
 std::string suggested_output(const FileOptions& options) {
   fs::path name = options.input.has_filename() ? options.input : options.input.parent_path();
   if (is_url(name)) {
-    const std::string url = without_passwords(name);
+    const std::string url = without_secrets(name);
     name = fs::path(url.substr(0, url.find_first_of("?#"))).filename();
   }
   return name.replace_extension().string() +

@@ -106,7 +106,7 @@ bool verify(const FileOptions& options) {
   std::int64_t frames = 0;
   const std::string fault = find_fault(options, frames);
   fmt::print("{} {} {}{}\n", options.output.string(), fault.empty() ? "matches" : "does not match",
-             without_passwords(options.input),
+             without_secrets(options.input),
              fault.empty() ? fmt::format(" (frames: {})", frames) : ": " + fault);
   return fault.empty();
 }

@@ -16,7 +16,7 @@ void write_page(const nlohmann::ordered_json& data, const std::filesystem::path&
   nlohmann::ordered_json shown = data;
   shown["program_version"] = version();
   std::string json = shown.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
-  json = without_passwords(std::move(json));
+  json = without_secrets(std::move(json));
   // No text of the data may end the element that holds it.
   for (std::size_t at = 0; (at = json.find('<', at)) != std::string::npos;) {
     json.replace(at, 1, "\\u003c");

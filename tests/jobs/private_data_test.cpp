@@ -32,19 +32,20 @@ TEST_F(PrivateData, AReportIsCheckedAgainstTheOtherArguments) {
   EXPECT_THAT(said(), testing::HasSubstr(R"("program": "oasis-infer")"));
 }
 
-TEST_F(PrivateData, AUrlMayHaveAQueryAndItsPasswordIsNotWritten) {
+TEST_F(PrivateData, ThePasswordAndQueryOfAUrlAreNotWritten) {
   const std::string video = read_file("in.mkv");
   const catalogue::HttpServer server([&](const catalogue::Request&) {
     return catalogue::Reply{"HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(video.size()) +
                             "\r\n\r\n" + video};
   });
   const std::string url =
-      test::shell_word(server.address("in.mkv?a=1").replace(0, 7, "http://me:sesame@"));
+      test::shell_word(server.address("in.mkv?token=sesame.1").replace(0, 7, "http://me:sesame@"));
   for (const char* arguments : {" a.mkv --json r.json", " a.mkv --verify", " b.mkv --plan 2",
                                 " b.mkv --part 1", " page.html --preview"}) {
     EXPECT_EQ(infer(url + arguments), 0) << arguments << said();
     EXPECT_THAT(said(), testing::Not(testing::HasSubstr("sesame")));
   }
+  EXPECT_EQ(infer(url + "2 b.mkv --part 1"), 2) << "another query names another video";
   EXPECT_EQ(shell("grep -rl sesame ."), 1) << said();
 }
 

@@ -86,11 +86,12 @@ std::vector<ListedPath> read_path_list(const fs::path& list) {
                       list.string(), limits::kNameBytes));
     }
     const std::string name = unquoted(line).value_or(without_comment(line, folder));
-    if (const std::string shown = without_passwords(name); shown != name) {
+    if (const std::string shown = without_secrets(name); shown != name) {
       // The entry would become a clip's name, which caches, reports and file names repeat.
-      throw Error(ExitCode::unreadable_input,
-                  fmt::format("{}, line {}: {} is a URL with a password; list a downloaded file",
-                              list.string(), number, shown));
+      throw Error(
+          ExitCode::unreadable_input,
+          fmt::format("{}, line {}: {} is a URL with a password or a query; list a downloaded file",
+                      list.string(), number, shown));
     }
     if (!name.empty()) files.push_back({name, folder / path_from(name), number});
   }

@@ -20,7 +20,8 @@ bool is_path_list(const std::filesystem::path& file);
 /// Reads a text file with one path per line, keeping the order and duplicates. Surrounding
 /// whitespace and quotes, a byte order mark and CRLF are ignored, and `~/` is the home folder. A
 /// `#` starts a comment unless it is part of the name of an existing file. Throws `oasis::Error`
-/// (unreadable_input) if the file is not such a list, or if it holds a URL with a password.
+/// (unreadable_input) if the file is not such a list, or if it holds a URL with a password or a
+/// query.
 std::vector<ListedPath> read_path_list(const std::filesystem::path& list);
 
 }  // namespace oasis

@@ -93,7 +93,7 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
                  const InputIdentity& input)
     : folder_(folder), settled_(settled), continues_(is_in(folder)) {
   const fs::path path = folder_ / "journal.json";
-  for (auto& [key, value] : work) value = without_passwords(value);
+  for (auto& [key, value] : work) value = comparable_without_secrets(value);
   if (!continues_) {
     if (!holds_only_parts(folder_)) {
       throw Error(

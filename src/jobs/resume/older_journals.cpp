@@ -69,7 +69,7 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   // Releases up to 2a1c1b8 took the video's properties from its first frame (reader version 1).
   settled.try_emplace(kReaderKey, "1");
   // Releases up to 0.14.0 stored the passwords of URLs.
-  for (auto& [key, value] : work) value = without_passwords(value);
+  for (auto& [key, value] : work) value = comparable_without_secrets(value);
   work.merge(Journal::Facts{{"pictures", "1"},
                             {"strength", "1"},
                             {"frame rate", "25"},
