@@ -10,7 +10,7 @@
 #include "eval/frame_match.h"
 #include "eval/interlaced_reference.h"
 #include "eval/matrix_check.h"
-#include "media/image/tiff_directories.h"
+#include "media/image/further_pictures.h"
 
 namespace oasis::eval {
 namespace {
@@ -79,6 +79,8 @@ std::vector<std::string> check_alignment(ClipPair pair, const EvaluationOptions&
 
 PairCheck check_pair(const ClipPair& pair, const EvaluationOptions& options,
                      const ClipResult& scored) {
+  media::refuse_further_pages(pair.output);
+  media::refuse_further_pages(pair.reference);
   PairCheck check;
   if (!pair.reference.empty()) {
     check.warnings = check_alignment(pair, options, scored, frame_size(pair.output));
@@ -96,9 +98,6 @@ PairCheck check_pair(const ClipPair& pair, const EvaluationOptions& options,
       check.warnings.push_back(wrong.warning);
     }
   }
-  std::string pages = media::describe_unread_pages(pair.output);
-  if (pages.empty()) pages = media::describe_unread_pages(pair.reference);
-  if (!pages.empty()) check.warnings.push_back(pages);
   return check;
 }
 

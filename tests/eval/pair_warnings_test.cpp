@@ -1,10 +1,12 @@
 // oasis-eval notices mistakes that would spoil a score, and its remedies work.
+#include <algorithm>
 #include <fstream>
 #include <vector>
 
 #include "core/files/file_hash.h"
 #include "eval/interlaced_reference.h"
 #include "eval_shell.h"
+#include "media/stored_bytes.h"
 
 namespace oasis::eval {
 namespace {
@@ -68,6 +70,19 @@ TEST_F(PairWarnings, AProtocolAloneLeavesOutAtMost16Frames) {
   EXPECT_EQ(warnings("3.mp4 20.mp4 --protocol dove --frames 0:19"), "");
   EXPECT_THAT(refusal("20.mp4 3.mp4 --protocol dove"), HasSubstr("at most 16 frames"));
   EXPECT_EQ(warnings("3.mp4 20.mp4 --protocol dove --align crop"), "");
+}
+
+TEST_F(PairWarnings, ATiffWithSeveralPagesIsNotScoredByItsFirst) {
+  make_clip("one.tif", "-f lavfi -i testsrc2=s=32x32 -frames:v 1 -pix_fmt rgb24");
+  // The file ends with its directory, whose last four bytes locate the next page's directory.
+  std::string bytes = read_file("one.tif");
+  const std::string directory = bytes.substr(media::stored_number(bytes, 4, 4, true));
+  const std::string end = media::big_endian(bytes.size(), 4);
+  std::ranges::copy(end, bytes.rbegin());
+  write_file("two.tif", bytes + directory);
+  EXPECT_EQ(warnings("one.tif one.tif"), "");
+  EXPECT_THAT(refusal("two.tif one.tif"), HasSubstr("two.tif has several pages"));
+  EXPECT_THAT(refusal("one.tif two.tif"), HasSubstr("two.tif has several pages"));
 }
 
 TEST_F(PairWarnings, ATestSetIsJudgedByItsLqClips) {

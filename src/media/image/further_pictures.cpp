@@ -9,14 +9,11 @@
 #include "oasis/core/error.h"
 
 namespace oasis::media {
-namespace {
 
 void refuse_further_pages(const std::filesystem::path& path) {
   const std::string pages = describe_unread_pages(path);
   if (!pages.empty()) throw Error(ExitCode::unreadable_input, pages);
 }
-
-}  // namespace
 
 void require_single_picture(const std::filesystem::path& image) {
   refuse_further_pages(image);

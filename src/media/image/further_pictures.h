@@ -4,6 +4,10 @@
 
 namespace oasis::media {
 
+/// Throws `Error` (`unreadable_input`) if `path` is a TIFF file with several pages, or a folder
+/// that holds one.
+void refuse_further_pages(const std::filesystem::path& path);
+
 /// Throws `Error` (`unreadable_input`) if reading `image` as one picture would leave out others,
 /// because it is animated or a TIFF with several pages.
 void require_single_picture(const std::filesystem::path& image);
