@@ -71,6 +71,16 @@ TEST_F(Figure, ACroppedMethodShowsTheSamePlaceWithoutSmoothing) {
                   .equal(crop.repeat_interleave(12, 1).repeat_interleave(12, 2)));
 }
 
+TEST_F(Figure, NeverShowsTheClipThatReplacedAMethodsOwn) {
+  evaluate_sets();
+  ASSERT_EQ(run("--model bicubic --color-fix adain --dataset A --output out --metrics psnr "
+                "--no-check-content"),
+            0);
+  EXPECT_EQ(run("--compare old=out/earlier-1/A.json new=out --figure f.png"), 3);
+  EXPECT_THAT(said(), HasSubstr("out/A/a.mkv was replaced by another model's clip after old"));
+  EXPECT_EQ(run("--compare out/A.json --figure f.png"), 0) << said();
+}
+
 TEST_F(Figure, SaysWhatIsMissingOrOutside) {
   evaluate_sets();
   ASSERT_EQ(shell("rm out/B/a.mkv"), 0);

@@ -8,6 +8,7 @@
 #include <regex>
 #include <utility>
 
+#include "core/files/input_identity.h"
 #include "core/interrupt.h"
 #include "core/short_list.h"
 #include "eval/clip_evaluation.h"
@@ -16,6 +17,8 @@
 #include "eval/frame_stream.h"
 #include "eval/pair_check.h"
 #include "eval/sets/set_upscaler.h"
+#include "infer/run/fingerprint.h"
+#include "media/result_mark.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/clip_pairs.h"
@@ -98,6 +101,19 @@ FigureClip paired_clip(const std::string& label, const ClipPair& pair,
   return clip;
 }
 
+/// Whether the mark of an upscaled clip shows that another model than that of `scores` wrote it.
+/// Other programs' clips and those of early releases record no model.
+bool is_of_other_model(const fs::path& clip, const EvaluationResult& scores) {
+  const std::string mark = media::stored_fingerprint(clip);
+  const auto differs = [](const std::string& a, const std::string& b) {
+    return !a.empty() && !b.empty() && a != b;
+  };
+  auto versions = scores.versions;
+  return !versions["model"].empty() &&
+         (differs(infer::model_of_mark(mark), short_hash(versions["model"])) ||
+          differs(infer::settings_of_mark(mark), versions["model_settings"]));
+}
+
 std::vector<FigureClip> list_figure_clips(const StudySet& set, const std::string& name,
                                           const FigureRequest& request) {
   std::vector<const ClipResult*> scored;
@@ -111,6 +127,12 @@ std::vector<FigureClip> list_figure_clips(const StudySet& set, const std::string
           fmt::format("--figure: {} has no upscaled clip {}{}. Upscale it again with "
                       "oasis-eval --model, or choose another --clip",
                       method.method, name, is_scored ? " at " + clip->output.string() : ""));
+    }
+    if (is_of_other_model(clip->output, method)) {
+      throw Error(ExitCode::unreadable_input,
+                  fmt::format("--figure: {} was replaced by another model's clip after {} was "
+                              "scored. Run oasis-eval --model again, with another --output",
+                              clip->output.string(), method.method));
     }
     scored.push_back(&*clip);
   }
