@@ -405,6 +405,18 @@ TEST_F(TestSets, OtherScoresAreSetAsideEvenIfTheirClipsAreDeleted) {
       << said();
 }
 
+TEST_F(TestSets, OtherScoresAreSetAsideEvenIfTheLastSummaryLacksTheirSet) {
+  for (const std::string set : {"set", "more"}) {
+    add_clip(set, "000", 16, quarter_waves);
+    ASSERT_EQ(run("--dataset " + set), 0) << said();
+  }
+  ASSERT_EQ(shell("cp out/set.json out/my-report.json"), 0);
+  ASSERT_EQ(run("--dataset more --color-fix wavelet"), 0) << said();
+  EXPECT_FALSE(exists(folder_ / "out/set.json"));
+  EXPECT_TRUE(exists(folder_ / "out/earlier-1/set.json"));
+  EXPECT_TRUE(exists(folder_ / "out/my-report.json"));
+}
+
 TEST_F(TestSets, ClipsAreNamedWithoutTheFolderOfTheGroundTruth) {
   const auto add = [this](const std::string& gt, const std::string& lq) {
     make_clip(gt, kSetFrames, 64, 64, colour_waves);

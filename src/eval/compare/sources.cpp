@@ -3,17 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <system_error>
 #include <utility>
 
 #include "catalogue/saved_runs.h"
 #include "config/config_node.h"
-#include "core/files/folder_search.h"
 #include "core/files/home_path.h"
 #include "core/files/input_identity.h"
 #include "core/files/json_file.h"
 #include "core/files/utf8_name.h"
+#include "eval/sets/earlier_results.h"
 #include "model/model_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/results_file.h"
@@ -32,25 +31,6 @@ bool is_present(const fs::path& path) {
 
 bool is_run_folder(const fs::path& path) {
   return is_present(path / "run.json") || catalogue::run_of(path) == path;
-}
-
-bool starts_like_results(const fs::path& file) {
-  std::string start(64, ' ');
-  std::ifstream(file).read(start.data(), std::ssize(start));
-  return start.find("oasis-eval results") != std::string::npos;
-}
-
-/// Lists the SET.json of a run, or of the `--output` folder of `--dataset`. The latter may also
-/// hold other reports, and a folder of clips may hold the results of scoring it.
-std::vector<fs::path> list_set_files(const fs::path& folder, bool is_of_run) {
-  std::vector<fs::path> files = read_folder(folder).files;
-  std::erase_if(files, [&](const fs::path& file) {
-    if (file.extension() != ".json") return true;
-    if (is_of_run) return false;
-    const bool is_set = is_present(folder / "summary.csv") || is_present(folder / file.stem());
-    return !is_set || !starts_like_results(file);
-  });
-  return files;
 }
 
 [[noreturn]] void refuse_unscored(const Source& source) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <system_error>
 
+#include "core/files/folder_search.h"
 #include "media/result_mark.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -28,16 +29,35 @@ bool holds_other_results(const fs::path& file, const infer::ModelRecord& model) 
   return true;  // An unreadable file is kept as well.
 }
 
+bool starts_like_results(const fs::path& file) {
+  std::string start(64, ' ');
+  std::ifstream(file).read(start.data(), std::ssize(start));
+  return start.find("oasis-eval results") != std::string::npos;
+}
+
 }  // namespace
+
+std::vector<fs::path> list_set_files(const fs::path& folder, bool is_of_run) {
+  std::vector<fs::path> files = read_folder(folder).files;
+  std::erase_if(files, [&](const fs::path& file) {
+    if (file.extension() != ".json") return true;
+    if (is_of_run) return false;
+    std::error_code error;
+    const bool is_set =
+        fs::exists(folder / "summary.csv", error) || fs::exists(folder / file.stem(), error);
+    return !is_set || !starts_like_results(file);
+  });
+  return files;
+}
 
 void set_other_results_aside(const fs::path& output, const std::vector<ListedSet>& sets,
                              const infer::ModelRecord& model) {
   std::set<std::string> names;
   for (const ListedSet& set : sets) names.insert(set.name);
-  std::ifstream summary(output / "summary.csv");
-  std::string line;
-  std::getline(summary, line);  // This skips the header.
-  while (std::getline(summary, line)) names.insert(line.substr(0, line.find(',')));
+  for (fs::path file : list_set_files(output, /*is_of_run=*/false)) {
+    // A set always has both files, unlike most reports that a user saves here.
+    if (fs::exists(file.replace_extension(".csv"))) names.insert(file.stem().string());
+  }
   std::vector<std::string> files = {"summary.csv"};
   for (const std::string& name : names) {
     if (!holds_other_results(output / (name + ".json"), model)) continue;

@@ -8,8 +8,13 @@
 // Deals with what earlier commands have left in an output folder.
 namespace oasis::eval {
 
+/// Lists the SET.json of a run, or of the `--output` folder of `--dataset`. The latter may also
+/// hold other reports, and a folder of clips may hold the results of scoring it.
+std::vector<std::filesystem::path> list_set_files(const std::filesystem::path& folder,
+                                                  bool is_of_run);
+
 /// Moves the scores of another model than `model` from `output` into a new subfolder earlier-N:
-/// SET.json and SET.csv of `sets` and of the sets in summary.csv, and summary.csv itself. Throws
+/// SET.json and SET.csv of every set, even if it is not among `sets`, and summary.csv. Throws
 /// `oasis::Error` if a file cannot be moved.
 void set_other_results_aside(const std::filesystem::path& output,
                              const std::vector<ListedSet>& sets, const infer::ModelRecord& model);
