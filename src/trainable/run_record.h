@@ -14,6 +14,10 @@
 // deleted. No other code accesses that file directly.
 namespace oasis::train {
 
+/// The subfolder of a run's evaluation/ with the scores of bicubic upscaling, and that method's
+/// name.
+inline constexpr const char* kBicubicScores = "bicubic";
+
 enum class Verdict : std::uint8_t { better, inconclusive, best_is_better, not_better };
 
 /// How a run's final model (`model/`) scores against the model that the run started from.

@@ -33,9 +33,6 @@ namespace {
 
 using EvaluatedSet = eval::RepeatedEvaluation::Set;
 
-/// The baseline's name in the log, and its subfolder of `evaluation/`.
-constexpr const char* kBicubic = "bicubic";
-
 /// Replaces the options of oasis-eval in an error message with the matching keys of a training
 /// configuration, such as `--metrics` with `evaluation.metrics`.
 std::string with_key_names(std::string message) {
@@ -230,7 +227,7 @@ std::span<const EvaluatedSet> RunEvaluation::reported_sets() const {
 std::vector<std::size_t> RunEvaluation::sets_without_bicubic() const {
   std::vector<std::size_t> indices;
   for (std::size_t i = 0; i < reported_sets().size(); ++i) {
-    if (!evaluator_->stored_baseline(kBicubic, reported_sets()[i])) indices.push_back(i);
+    if (!evaluator_->stored_baseline(kBicubicScores, reported_sets()[i])) indices.push_back(i);
   }
   return indices;
 }
@@ -346,8 +343,8 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   const MakeUpscaler bicubic = [&] {
     return std::make_unique<model::BicubicModel>(loading_.device);
   };
-  std::optional<RoundScores> results =
-      run({.name = kBicubic, .is_baseline = true, .sets = sets_without_bicubic()}, bicubic, step);
+  std::optional<RoundScores> results = run(
+      {.name = kBicubicScores, .is_baseline = true, .sets = sets_without_bicubic()}, bicubic, step);
   if (results) {
     results = run({.name = fmt::format("step {}", step), .sets = unscored_sets(record, step)},
                   make_model, step);
@@ -381,7 +378,8 @@ std::vector<std::string> RunEvaluation::compare_with_bicubic(const ValidationRec
   std::vector<std::string> lines;
   for (const EvaluatedSet& set : reported_sets()) {
     const std::optional<ModelScore> own = record.of_set(utf8_name(set.name)).latest;
-    const std::optional<Evaluator::Means> bicubic = evaluator_->stored_baseline(kBicubic, set);
+    const std::optional<Evaluator::Means> bicubic =
+        evaluator_->stored_baseline(kBicubicScores, set);
     if (!bicubic || !own || own->step != step || own->set.identity != set.identity) continue;
     std::map<std::string, std::vector<std::string>> by_outcome;
     for (const eval::Metric& metric : set.metrics) {

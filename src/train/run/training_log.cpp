@@ -65,7 +65,8 @@ Json curve_json(const std::string& name, const Curve& curve) {
 std::map<std::string, double> bicubic_scores(const fs::path& output) {
   std::map<std::string, double> scores;
   std::error_code error;
-  for (const fs::path& file : fs::directory_iterator(output / "evaluation/bicubic", error)) {
+  for (const fs::path& file :
+       fs::directory_iterator(output / "evaluation" / kBicubicScores, error)) {
     if (file.extension() != ".json") continue;
     const std::string problem = failure_of([&] {
       const nlohmann::json means = read_json(file).at("means");
