@@ -69,6 +69,35 @@ TEST_F(SeededRuns, ListOnlyTheSettingsThatDifferBetweenMethods) {
                                            ElementsAre("loss.warp", "0.1", "off")));
 }
 
+TEST_F(SeededRuns, AreAveragedOverDifferentStepsOnlyIfAllHaveFinished) {
+  EvaluationResult early = scores({10, 10});
+  early.method = "run step 5";
+  write_file("a1/evaluation/A.json", to_json(early));
+  write_file("a0/run.json", R"({"ended_step": 40, "result": {"step": 40, "folder": "model"}})");
+  const std::string fact = "the seeds of x were scored at different steps (40, 5)";
+  for (const char* record :
+       {"{}", R"({"ended_step": 7, "result": {"step": 2, "folder": "model"}})"}) {
+    write_file("a1/run.json", record);
+    EXPECT_EQ(run("--compare x=a0 x=a1"), 2);
+    EXPECT_THAT(said(), HasSubstr(fact + ", and a1 is unfinished"));
+  }
+  EXPECT_EQ(run("--compare x=a0 y=a1"), 0) << said();
+  write_file("a1/run.json", R"({"ended_step": 5, "result": {"step": 5, "folder": "model"}})");
+  EXPECT_THAT(table(study({{"x", "a0"}, {"x", "a1"}}), "t.md"), HasSubstr("different steps"));
+}
+
+TEST_F(SeededRuns, AreComparedWithoutABaselineThatWasScoredOtherwise) {
+  EvaluationResult shorter = scores({18, 19});
+  shorter.clips[1].frames = 4;
+  for (const EvaluationResult& baseline : {shorter, scores({18, 19}, load_protocol("plain"))}) {
+    write_file("a0/evaluation/bicubic/A.json", to_json(baseline));
+    const StudySet set = both().sets[0];
+    EXPECT_THAT(set.notes, ElementsAre(HasSubstr("bicubic is left out")));
+    EXPECT_EQ(set.methods.size(), 2);
+    EXPECT_EQ(set.methods[0].metrics.size(), 2);
+  }
+}
+
 TEST_F(SeededRuns, CountAClipOnlyIfEverySeedHasIt) {
   std::filesystem::remove(folder_ / "b1/evaluation/B.json");
   write_run("b1", "seed: 1", {{"A", scores({23.2})}});

@@ -129,6 +129,14 @@ std::string_view metrics_of_setting(std::string_view line) {
   return {};
 }
 
+bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b) {
+  const std::map<std::string, ScoredExtent> of_b = scored_extents(b);
+  return find_conflicts({a, b}).empty() &&
+         std::ranges::all_of(scored_extents(a), [&](const auto& clip) {
+           return !of_b.contains(clip.first) || of_b.at(clip.first) == clip.second;
+         });
+}
+
 void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                                std::vector<std::string>& notes) {
   const std::map<std::string, std::string> conflicts = find_conflicts(results);

@@ -13,6 +13,10 @@ namespace oasis::eval {
 /// beginning of their keys. Otherwise returns an empty string.
 std::string_view metrics_of_setting(std::string_view line);
 
+/// Whether two results have the same settings for their common metrics, and the same frames and
+/// crops of their common clips.
+bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b);
+
 /// Removes each metric that two of `results` scored with different settings or weights, and names
 /// it in `notes`. Throws `oasis::Error` (usage) if no metric is left.
 void omit_incomparable_metrics(std::vector<EvaluationResult>& results,

@@ -49,8 +49,7 @@ bool is_run_folder(const fs::path& path) {
                           path, path, output));
 }
 
-std::map<std::string, std::string> read_run_settings(const fs::path& run) {
-  train::RunRecord record = train::read_run_record(run);
+std::map<std::string, std::string> read_run_settings(const fs::path& run, train::RunRecord record) {
   // The runs of early releases have their configuration only in their checkpoints.
   if (const auto steps = train::checkpoint_steps(run / "checkpoints");
       !record.config && !steps.empty()) {
@@ -116,7 +115,10 @@ void read_source(Source& source) {
       clip.output = source.folder / file.stem() / (clip.name + ".mkv");
     }
   }
-  if (!source.run.empty()) source.settings = read_run_settings(source.run);
+  if (source.run.empty()) return;
+  const train::RunRecord record = train::read_run_record(source.run);
+  source.settings = read_run_settings(source.run, record);
+  source.is_unfinished = !record.result || record.result->step < record.ended_step;
 }
 
 }  // namespace oasis::eval

@@ -19,6 +19,7 @@ struct Source {
   /// The scores by test set. The set of clips and of a results file has an empty name.
   std::map<std::string, EvaluationResult> results;
   std::map<std::string, std::string> settings;  ///< of the run, by key
+  bool is_unfinished = false;                   ///< The run is still training, or was stopped.
 
   bool is_clips() const { return files.empty(); }
 };

@@ -18,6 +18,7 @@
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 #include "oasis/eval/results_file.h"
+#include "trainable/run_record.h"
 
 namespace oasis::eval {
 namespace {
@@ -91,17 +92,45 @@ std::string setting_of(const Source& source, const std::string& key, const char*
 }
 
 /// A run stores the step of its scores in the name of their method.
-std::string scored_step(const Source& run) {
+std::string scored_step(const EvaluationResult& result) {
   static const std::regex step(R"(step (\d+)$)");
+  std::smatch found;
+  return std::regex_search(result.method, found, step) ? found.str(1) : "?";
+}
+
+std::string scored_step(const Source& run) {
   std::set<std::string> steps;
   std::vector<std::string> by_set;
   for (const auto& [set, result] : run.results) {
-    std::smatch found;
-    const std::string text = std::regex_search(result.method, found, step) ? found.str(1) : "?";
+    const std::string text = scored_step(result);
     steps.insert(text);
     by_set.push_back(fmt::format("{} ({})", text, set));
   }
   return steps.size() == 1 ? *steps.begin() : fmt::format("{}", fmt::join(by_set, ", "));
+}
+
+/// Returns a note for each method whose seeds were scored on `set` at different steps, as after
+/// early stopping. Throws if one of those runs is unfinished, since it would spoil the mean.
+std::vector<std::string> check_steps_of_seeds(const std::vector<Source>& sources,
+                                              const std::string& set) {
+  std::map<std::string, std::set<std::string>> steps;
+  std::map<std::string, fs::path> unfinished;
+  for (const Source& source : sources) {
+    if (source.run.empty() || !source.results.contains(set)) continue;
+    steps[source.label].insert(scored_step(source.results.at(set)));
+    if (source.is_unfinished) unfinished.emplace(source.label, source.run);
+  }
+  std::vector<std::string> notes;
+  for (const auto& [method, own] : steps) {
+    if (own.size() == 1) continue;
+    notes.push_back(fmt::format("the seeds of {} were scored at different steps ({})", method,
+                                fmt::join(own, ", ")));
+    if (!unfinished.contains(method)) continue;
+    throw Error(ExitCode::usage,
+                fmt::format("{}, and {} is unfinished. Finish that run, or leave it out",
+                            notes.back(), unfinished.at(method).string()));
+  }
+  return notes;
 }
 
 std::vector<std::vector<std::string>> differing_settings(const std::vector<Source>& sources) {
@@ -171,7 +200,7 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
                         const StudyOptions& options, const std::vector<PublishedRow>& published) {
   std::vector<EvaluationResult> results;
   std::vector<std::vector<std::string>> seeds;
-  std::vector<std::string> notes;
+  std::vector<std::string> notes = check_steps_of_seeds(sources, name);
   fs::path bicubic;
   for (Source& source : sources) {
     if (!source.results.contains(name)) {
@@ -182,11 +211,21 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
     seeds.back().push_back(setting_of(source, "seed", ""));
     results.push_back(std::move(source.results.at(name)));
     results.back().method = source.label;
-    const fs::path stored = source.folder / kBicubicMethod / (name + ".json");
+    const fs::path stored = source.folder / train::kBicubicScores / (name + ".json");
     if (bicubic.empty() && !source.run.empty() && fs::exists(stored)) bicubic = stored;
   }
   if (std::ranges::count(sources, kBicubicMethod, &Source::label) > 0) bicubic.clear();
-  if (!bicubic.empty()) results.emplace_back(read_results(bicubic)).method = kBicubicMethod;
+  if (!bicubic.empty()) {
+    EvaluationResult baseline = read_results(bicubic);
+    baseline.method = kBicubicMethod;
+    if (is_scored_alike(baseline, results.front())) {
+      results.push_back(std::move(baseline));
+    } else {
+      notes.emplace_back(
+          "bicubic is left out: it was scored on other frames or with other settings");
+      bicubic.clear();
+    }
+  }
   if (!published.empty()) results.front().published = published;
   StudySet set{compare(std::move(results), options.allows_other_frames), name};
   set.has_stored_bicubic = !bicubic.empty();
