@@ -80,6 +80,17 @@ def test_a_python_loss_and_critic_give_the_values_of_the_cpu() -> None:
     assert torch.cuda.current_device() == 0
 
 
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")
+@pytest.mark.usefixtures("training_inputs")
+def test_losses_are_built_on_the_gpu_of_their_rank() -> None:
+    def losses(_: object) -> dict[str, object]:
+        raise LookupError(torch.ones(1).cuda().device)
+
+    with pytest.raises(LookupError, match=str(GPU)):
+        train(device=str(GPU), losses=losses)
+    assert torch.cuda.current_device() == 0
+
+
 def test_a_wrong_device_is_named() -> None:
     q = torch.zeros(1, 60, 1, 8)
     with pytest.raises(ValueError, match=r"^k must be on the device"):

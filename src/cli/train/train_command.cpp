@@ -38,6 +38,7 @@
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
 #include "train/kinds/run_kind.h"
+#include "train/media/rank_device.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/start_check.h"
 #include "train/media/start_folder.h"
@@ -429,11 +430,13 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   if (!makes_data) convert_wan_start(*options, extensions);
   const bool launches = options->processes > 1 && !options->plan && !options->check_start &&
                         !train::is_launched_rank();
-  const auto use = makes_data ? train::ConfigUse::data
-                   : launches ? train::ConfigUse::launch
-                              : train::ConfigUse::training;
-  train::TrainConfig config = train::load_train_config(options->config, options->overrides, use,
-                                                       train::supplied_by(extensions));
+  train::TrainConfig config =
+      makes_data || launches
+          ? train::load_train_config(options->config, options->overrides,
+                                     makes_data ? train::ConfigUse::data : train::ConfigUse::launch,
+                                     train::supplied_by(extensions))
+          : train::load_config_of_rank(options->config, options->overrides, options->device,
+                                       extensions);
   check_report(options->json, config);
   if (options->plan) {
     train::keep_stored_checkpoints(config, options->overrides, /*reports=*/true);

@@ -31,6 +31,7 @@
 #include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
 #include "train/media/held_out_clips.h"
+#include "train/media/rank_device.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
@@ -167,9 +168,10 @@ std::string prepare_head_map(const TrainConfig& config,
     const std::string changes =
         ignored_changes(config, R"(routing_samples|data\.(train.*|frames|width|height))");
     if (!changes.empty()) {
-      warn(fmt::format("{} is kept, although the heads were routed with other settings ({}). To "
-                       "route them again, train from scratch in an empty output folder",
-                       file.string(), changes));
+      warn(
+          fmt::format("{} is kept, although the heads were routed with other settings ({}). To "
+                      "route them again, train from scratch in an empty output folder",
+                      file.string(), changes));
     }
     return file.string();
   }
@@ -267,10 +269,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
         "nothing. Raise or remove optimizer.schedule_steps, which is {}",
         decayed, config.steps, rate.total_steps));
   }
-  c10::Device device = parse_device(device_name);
-  if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
-    device = parse_device(fmt::format("cuda:{}", placement.local_rank));
-  }
+  const c10::Device device = device_of_rank(device_name, placement);
   if (!dry_run) keep_finished_settings(prepared);
   prepared.precision = training_precision(prepared, device);
   set_tf32_for(prepared.precision);
@@ -305,8 +304,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
 
 Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::string>& overrides,
                  const std::string& device, const Extensions& extensions) {
-  TrainConfig settings =
-      load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
+  TrainConfig settings = load_config_of_rank(config, overrides, device, extensions);
   session_ = std::make_unique<RunSession>(settings);
   session_->ranks.run([&] {
     refuse_output_among_data(settings);

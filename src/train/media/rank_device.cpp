@@ -1,0 +1,25 @@
+#include "train/media/rank_device.h"
+
+#include <c10/core/DeviceGuard.h>
+#include <fmt/format.h>
+
+#include "oasis/core/device.h"
+#include "train/extensions.h"
+
+namespace oasis::train {
+
+c10::Device device_of_rank(const std::string& name, const Placement& placement) {
+  const c10::Device device = parse_device(name);
+  if (placement.world == 1 || !device.is_cuda() || name.starts_with("cuda:")) return device;
+  return parse_device(fmt::format("cuda:{}", placement.local_rank));
+}
+
+TrainConfig load_config_of_rank(const std::filesystem::path& config,
+                                const std::vector<std::string>& overrides, const std::string& name,
+                                const Extensions& extensions) {
+  const c10::DeviceGuard current_device(
+      extensions.configure ? device_of_rank(name, find_placement(process_environment)) : c10::kCPU);
+  return load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
+}
+
+}  // namespace oasis::train
