@@ -53,6 +53,9 @@ class Critic(nn.Module, abc.ABC):
 
     It runs in training mode. The trainer optimizes the parameters that require gradients, and saves them and the
     buffers in its checkpoints. Both methods return a scalar tensor.
+
+    Do not use `torch.utils.checkpoint` in it. The parameters are frozen only during the call of `model_loss`, and a
+    repeated forward pass would find them trainable.
     """
 
     @abc.abstractmethod
@@ -142,6 +145,10 @@ class Losses:
         torch.empty(0, device=device)
         for module in self._modules.values():
             module.to(device)
+            # The trainer copies values into these tensors, which an expanded one, such as a filter kernel, cannot take.
+            for tensor in (*module.parameters(), *module.buffers()):
+                if tensor.layout == torch.strided and 0 in tensor.stride():
+                    tensor.data = tensor.data.contiguous()
         self._trained = list(self.trained().values())
 
     def trained(self) -> dict[str, Tensor]:

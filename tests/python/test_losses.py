@@ -4,6 +4,7 @@ import copy
 import math
 import sys
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -167,6 +168,14 @@ def test_buffers_are_resumed_and_a_skipped_step_does_not_change_them() -> None:
         train(f"output={output}", f"train.steps={steps}", losses=lambda _: {"judge": Counting(bad_step=2)})
     assert weights() == weights("whole")
     assert read_safetensors(Path("run/critic.safetensors"))["judge.calls"] == 6  # two micro-batches in three steps
+
+
+def test_an_expanded_buffer_is_resumed() -> None:
+    for steps in (1, 2):
+        critic = Judge()
+        critic.register_buffer("kernel", torch.full((3, 3), steps).expand(3, 1, 3, 3))
+        train(f"train.steps={steps}", losses=partial(lambda judge, _: {"judge": judge}, critic))
+    assert critic.get_buffer("kernel").eq(1).all()
 
 
 def test_a_checkpoint_without_buffers_resumes(capfd: pytest.CaptureFixture[str]) -> None:
