@@ -8,7 +8,7 @@
 # With Docker, add -f Containerfile to the build, and run with --gpus all.
 FROM debian:13-slim AS build
 ARG CUDA=ON
-# Such as "89;90"; the default covers sm_80 to sm_120.
+# Such as "89;90"; the default covers sm_80 to sm_120. Every build also runs on sm_75.
 ARG OASIS_CUDA_ARCHITECTURES=
 WORKDIR /oasis
 COPY . .

@@ -49,10 +49,10 @@ struct StepInfo {
 /// before calling `configure`, `model` or `losses`, and `seed` and the sample's number before each
 /// micro-batch.
 ///
-/// If the configuration has a section `evaluation`, rank 0 upscales whole test clips between steps,
-/// in chunks and tiles as inference does. It uses the very model or adapter instance being trained,
-/// in evaluation mode and without gradients, with the EMA weights if the run keeps them. Your code
-/// must therefore accept other clip sizes than the training crop (see
+/// If the configuration has a section `evaluation`, each rank upscales its share of the whole test
+/// clips between steps, in chunks and tiles as inference does. It uses the very model or adapter
+/// instance being trained, in evaluation mode and without gradients, with the EMA weights if the
+/// run keeps them. Your code must therefore accept other clip sizes than the training crop (see
 /// `TrainableModel::inference_rules`). The trained weights, registered buffers and the default
 /// generators are restored afterwards, but any other state that your code changes is not.
 struct Extensions {

@@ -1,6 +1,4 @@
 #include <ATen/Context.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
