@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-/// The size limits of every input format, set far above real files. docs/interfaces.md lists them.
+/// The size limits of every input format, set far above real files.
 namespace oasis::limits {
 
 constexpr std::size_t kMiB = std::size_t{1} << 20;
