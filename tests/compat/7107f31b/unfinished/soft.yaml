@@ -1,0 +1,3 @@
+degradation:
+  pipeline:
+    - {op: resize_to_target}
