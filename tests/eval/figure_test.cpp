@@ -54,6 +54,42 @@ TEST_F(Figure, AFolderGetsThePixelsOfTheStoredClips) {
   }
 }
 
+TEST_F(Figure, AFolderGetsALatexLayoutForAnyName) {
+  make_clip("gt", 3, 32, 24, moving);
+  ASSERT_EQ(run("--compare 'ρ=4% #1=gt' --reference gt --metrics psnr --figure f --box 8,4,10,6"),
+            0)
+      << said();
+  EXPECT_THAT(read_file("f/figure.tex"), HasSubstr(R"({figure-1.png}{$\rho$=4\% \#1})"));
+  EXPECT_TRUE(image("f/figure-1.png")
+                  .narrow(1, 0, 6 * 28)
+                  .equal(box_of("gt", 1).repeat_interleave(28, 1).repeat_interleave(28, 2)));
+}
+
+TEST_F(Figure, FindsTheClipsOfOtherPrograms) {
+  make_clip("gt/sub/a", 3, 32, 24, moving);
+  make_clip("theirs/A/sub/a_x4", 3, 32, 24, moving);
+  ASSERT_EQ(run("theirs/A gt --metrics psnr --json theirs/A.json && mv theirs moved"), 0) << said();
+  ASSERT_EQ(run("--compare m=moved --figure f --box 8,4,10,6"), 0) << said();
+  EXPECT_TRUE(image("f/crop-m.png").equal(box_of("gt/sub/a", 1)));
+}
+
+TEST_F(Figure, NeverChangesAnInput) {
+  evaluate_sets();
+  ASSERT_EQ(shell("cp -r B/lq other && ln -s A/hq/a link && mv B/hq/a/1.png frame.png && "
+                  "ln -s ../../../frame.png B/hq/a/1.png && cp -r A before"),
+            0)
+      << said();
+  for (const char* figure : {"A/hq/a/1.png", "A/lq/a/new.png", "link/", "frame.png", "./",
+                             "other/a/1.png --input other", "A/ --table A/figure.tex"}) {
+    EXPECT_EQ(run(std::string("--compare out --figure ") + figure), 2) << figure;
+    EXPECT_THAT(said(), HasSubstr("give the figure a place of its own"));
+  }
+  EXPECT_EQ(shell("diff -r -x figure.tex A before"), 0) << said();
+  for (int pass = 0; pass < 2; ++pass) {
+    EXPECT_EQ(run("--compare out --reference A/hq --figure A/hq/f.png"), 0) << said();
+  }
+}
+
 TEST_F(Figure, ACroppedMethodShowsTheSamePlaceWithoutSmoothing) {
   make_clip("gt", 3, 40, 32, moving);
   make_clip("cut", 2, 32, 24,

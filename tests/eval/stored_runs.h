@@ -43,9 +43,11 @@ class StoredRuns : public EvalTest {
     return result;
   }
 
+  /// The run has finished at step 40.
   void write_run(const std::string& name, const std::string& config,
                  const std::map<std::string, EvaluationResult>& sets) const {
-    const nlohmann::json record = {{"config", fmt::format("output: {}\n{}", name, config)}};
+    const nlohmann::json record = {{"config", fmt::format("output: {}\n{}", name, config)},
+                                   {"result", {{"step", 40}, {"folder", "model"}}}};
     write_file(name + "/run.json", record.dump());
     for (const auto& [set, result] : sets) {
       write_file(fmt::format("{}/evaluation/{}.json", name, set), to_json(result));

@@ -8,6 +8,7 @@
 #include "eval/compare/mean_curves.h"
 #include "eval/compare/study_report.h"
 #include "eval/compare/table_file.h"
+#include "eval/sets/set_results.h"
 #include "page_browser.h"
 #include "stored_runs.h"
 
@@ -73,6 +74,7 @@ TEST_F(SeededRuns, AreAveragedOverDifferentStepsOnlyIfAllHaveFinished) {
   EvaluationResult early = scores({10, 10});
   early.method = "run step 5";
   write_file("a1/evaluation/A.json", to_json(early));
+  std::filesystem::remove(folder_ / "a1/evaluation/B.json");
   write_file("a0/run.json", R"({"ended_step": 40, "result": {"step": 40, "folder": "model"}})");
   const std::string fact = "the seeds of x were scored at different steps (40, 5)";
   for (const char* record :
@@ -83,7 +85,85 @@ TEST_F(SeededRuns, AreAveragedOverDifferentStepsOnlyIfAllHaveFinished) {
   }
   EXPECT_EQ(run("--compare x=a0 y=a1"), 0) << said();
   write_file("a1/run.json", R"({"ended_step": 5, "result": {"step": 5, "folder": "model"}})");
-  EXPECT_THAT(table(study({{"x", "a0"}, {"x", "a1"}}), "t.md"), HasSubstr("different steps"));
+  EXPECT_THAT(table(study({{"x", "a0"}, {"x", "a1"}}), "t.md"),
+              AllOf(HasSubstr("| x |\n"), HasSubstr("different steps")));
+}
+
+TEST_F(SeededRuns, ShowTheirStepUnlessItIsTheLastOfAFinishedRun) {
+  const auto header = [&](const std::string& path) {
+    const std::string csv = table(study({{"x", path}}), "t.csv");
+    return csv.substr(0, csv.find('\n'));
+  };
+  // The runs were interrupted, extended and interrupted, and extended and killed.
+  for (const char* record :
+       {R"({"ended_step": 41})", R"({"ended_step": 41, "result": {"step": 40, "folder": "model"}})",
+        R"({"ended_step": 9, "result": {"step": 9, "folder": "model"}})"}) {
+    write_file("b0/run.json", record);
+    for (const char* path : {"b0", "b0/evaluation", "b0/evaluation/A.json"}) {
+      EXPECT_EQ(header(path), "set,metric,\"x (unfinished, step 40)\"") << path << record;
+    }
+  }
+  EXPECT_EQ(header("b1"), "set,metric,x");
+  EvaluationResult start = scores({29});
+  start.method = "run step 0";
+  write_file("b1/evaluation/B.json", to_json(start));
+  EXPECT_EQ(header("b1"), "set,metric,x (step 0 of 40 on B)");
+}
+
+TEST_F(SeededRuns, NameTheirMixedKeysInEveryTable) {
+  Study compared = both();
+  compared.mixed_keys["ours"] = {"optimizer.lr", "rho"};
+  write_page(compared, folder_ / "t.html");
+  for (const std::string& text :
+       {to_text(compared, 0), to_csv(compared), read_file("t.html"), table(compared, "t.md"),
+        table(compared, "t.tex"), table(compared, "t.csv")}) {
+    EXPECT_THAT(text, AllOf(HasSubstr("ours (runs differ in optimizer.lr, rho)"),
+                            Not(HasSubstr("base ("))));
+  }
+  EXPECT_EQ(nlohmann::json::parse(to_json(compared))["methods"][1]["mixed_keys"].dump(),
+            R"(["optimizer.lr","rho"])");
+}
+
+TEST_F(SeededRuns, MarkMeansOverFewerClipsThanTheSetHas) {
+  EvaluationResult partial = scores({20, 22});
+  partial.clips[1].scores.erase("lpips");
+  partial.means["lpips"] = 0.2;
+  write_file("b0/evaluation/A.json", to_json(partial));
+  const Study compared = study({{"x", "a0"}, {"y", "b0"}});
+  EXPECT_THAT(to_text(compared, 0), ContainsRegex("y +21.00 +0.2000 \\(1 of 2 clips\\)\n"));
+  EXPECT_THAT(table(compared, "t.md"),
+              AllOf(HasSubstr("| A | PSNR ↑ |"), HasSubstr("| LPIPS ↓ (1 of 2 clips) |")));
+  EXPECT_THAT(table(compared, "t.tex"), HasSubstr(R"(& LPIPS $\downarrow$ (1 of 2 clips) &)"));
+  EXPECT_THAT(table(compared, "t.csv"),
+              HasSubstr(",y,note\nA,psnr_rgb,18.5,20,21,\nA,lpips,0.18,0.19,0.2,1 of 2 clips\n"));
+}
+
+TEST_F(SeededRuns, CountFailedClipsOfTheSetButNoStrayOutputs) {
+  EvaluationResult result = scores({20, 21, 22});
+  result.clips[0].reference = result.clips[1].reference = "truth";
+  result.clips[1].error = result.clips[2].error = "it has no partner";
+  write_file("r.json", to_json(result));
+  EXPECT_THAT(table(study({{"x", "r.json"}}), "t.md"), HasSubstr("PSNR ↑ (1 of 2 clips)"));
+}
+
+TEST_F(SeededRuns, UnderlineNothingAfterATieForFirstPlace) {
+  write_run("tie", "", {{"A", scores({19.001, 21})}});
+  const std::string text = table(study({{"x", "a0"}, {"y", "tie"}}), "t.md");
+  EXPECT_THAT(text, HasSubstr("| 18.50 | **20.00** | **20.00** |"));
+  EXPECT_THAT(text, HasSubstr("| **0.1850** | <ins>0.2000</ins> | <ins>0.2000</ins> |"));
+}
+
+TEST_F(SeededRuns, AreComparedOnlyOnTheChosenMetrics) {
+  EvaluationResult other = scores({20});
+  other.metrics[1].key = "ewarp_dis";
+  other.means["ewarp_dis"] = other.clips[0].scores["ewarp_dis"] = 3;
+  write_file("a0/evaluation/B.json", to_json(other));
+  ASSERT_EQ(run("--compare a0 b0 --metrics psnr --table t.csv"), 0) << said();
+  EXPECT_THAT(said(), AllOf(Not(HasSubstr("warning")), Not(HasSubstr("LPIPS"))));
+  EXPECT_THAT(read_file("t.csv"), testing::MatchesRegex("set[^\n]*\n(.,psnr_rgb,[^\n]*\n){2}"));
+  ASSERT_EQ(run("--compare a0 --metrics ewarp,dists --table t.csv"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("warning: --metrics: no method was scored with dists"));
+  EXPECT_EQ(read_file("t.csv"), "set,metric,a0\nB,ewarp_dis,3\n");
 }
 
 TEST_F(SeededRuns, AreComparedWithoutABaselineThatWasScoredOtherwise) {
@@ -129,6 +209,13 @@ A & PSNR $\uparrow$ & 18.50 & \underline{25.00 $\pm$ 5.00} & \textbf{25.20 $\pm$
                                   "A,psnr_rgb,18.5,25,5,25.2"));
 }
 
+TEST_F(SeededRuns, GiveLatexThatShrinksAndHasGreekMacros) {
+  EXPECT_THAT(table(both("ρ=0.4 Δ", R"($\rho$)"), "t.tex"),
+              AllOf(HasSubstr(R"(& $\rho$=0.4 $\Delta$ & \$\textbackslash{}rho\$ \\)"),
+                    HasSubstr(R"(\resizebox{\ifdim\width>\linewidth\linewidth\else\width\fi}{!}{)"),
+                    testing::EndsWith("\\end{tabular}}\n")));
+}
+
 TEST_F(SeededRuns, HaveMeanCurvesOnAPage) {
   for (const auto& [name, log] : {std::pair{"a0", "1,loss,1\n2,loss,3\n"}, {"a1", "1,loss,2\n"}}) {
     write_file(std::string(name) + "/log.csv", log);
@@ -172,11 +259,29 @@ TEST_F(StoredRuns, PublishedValuesJoinTheTableOnlyIfTheyAreComparable) {
   }
 }
 
-TEST_F(StoredRuns, AnExistingPathWithAnEqualsSignIsNoLabel) {
+TEST_F(StoredRuns, NamesAndPathsMayHaveEqualsSigns) {
   write_run("lr=1", "", {{"A", scores({20})}});
   write_run("lr=2", "", {{"A", scores({21})}});
-  ASSERT_EQ(run("--compare lr=1 x=lr=2 --table t.csv"), 0) << said();
-  EXPECT_THAT(read_file("t.csv"), testing::StartsWith("set,metric,lr=1,x\nA,psnr_rgb,20,21\n"));
+  ASSERT_EQ(run("--compare lr=1 rho=0.4=lr=2 --table t.csv"), 0) << said();
+  EXPECT_THAT(read_file("t.csv"),
+              testing::StartsWith("set,metric,lr=1,rho=0.4\nA,psnr_rgb,20,21\n"));
+}
+
+TEST_F(StoredRuns, OurCsvFilesGetOneErrorThatNamesTheJsonFile) {
+  write_file("out/A.json", to_json(scores({20})));
+  write_file("out/A.csv", to_csv(scores({20})));
+  write_file("out/summary.csv", to_csv(std::vector<SetResult>{{"A", scores({20}), {}}}));
+  ASSERT_EQ(run("--compare out --table table.csv --csv differences.csv"), 0) << said();
+  for (const auto& [file, advice] : {std::pair{"out/A.csv", "out/A.json"},
+                                     {"out/summary.csv", "out/A.json"},
+                                     {"table.csv", "FILE.json"},
+                                     {"differences.csv", "FILE.json"}}) {
+    EXPECT_EQ(run(std::string("--compare out ") + file), 3);
+    EXPECT_THAT(said(),
+                testing::MatchesRegex(fmt::format("[^\n]* is a CSV report[^\n]* {}\n", advice)));
+  }
+  write_file("list.csv", "clip.mp4\n");
+  EXPECT_TRUE(find_source(folder_ / "list.csv").is_clips());
 }
 
 TEST_F(StoredRuns, MistakesAreRefused) {
@@ -187,6 +292,8 @@ TEST_F(StoredRuns, MistakesAreRefused) {
   for (const auto& [arguments, advice] :
        {std::pair{"a bare", "oasis-eval --model bare --dataset SET --output bare/evaluation"},
         {"a x=nowhere", "nowhere does not exist"},
+        {"a x=1=nowhere", "1=nowhere or nowhere does not exist"},
+        {"a --metrics dists", "choose from lpips, psnr_rgb"},
         {"a b", "no two methods share a test set"},
         {"a r.json", "name it after one of A, B"},
         {"a --table t.txt", ".md, .tex or .csv"},

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <utility>
 
 #include "core/files/home_path.h"
@@ -15,6 +16,7 @@
 #include "core/terminal.h"
 #include "core/threads.h"
 #include "eval/compare/figure.h"
+#include "eval/compare/figure_inputs.h"
 #include "eval/compare/study_report.h"
 #include "eval/compare/table_file.h"
 #include "eval/metric_failure.h"
@@ -123,9 +125,10 @@ ExitCode evaluate_clips(const EvalOptions& options) {
   return code;
 }
 
-void make_figure(const eval::Study& study, const EvalOptions& options) {
+void make_figure(const eval::Study& study, const EvalOptions& options, std::set<fs::path> inputs) {
+  inputs.insert({options.table, options.json_file, options.csv, options.html});
   const eval::FigureCrops crops = eval::read_figure_crops(study, options.shown);
-  eval::write_figure(crops, options.figure);
+  eval::write_figure(crops, options.figure, inputs);
   const auto [x, y, width, height] = crops.box;
   log::info("{} shows --clip {} --frame {} --box {},{},{},{}", options.figure.string(),
             as_typed(crops.clip), crops.frame, x, y, width, height);
@@ -157,11 +160,13 @@ ExitCode compare_methods(EvalOptions options) {
       if (!clip.pictures.frames.empty()) options.evaluation.preferred_clips.push_back(clip.name);
     }
   }
+  std::set<fs::path> clips;
+  if (!options.figure.empty()) clips = eval::list_compared_clips(sources, options.shown);
   const eval::Study study = eval::compare_sources(std::move(sources), options.study);
   write(study, options);
   if (!options.table.empty()) eval::write_table(study, options.table);
   if (!options.html.empty()) eval::write_page(study, options.html);
-  if (!options.figure.empty()) make_figure(study, options);
+  if (!options.figure.empty()) make_figure(study, options, std::move(clips));
   const bool is_any_empty = std::ranges::any_of(study.sets, &eval::StudySet::empty);
   return is_any_empty ? eval::more_severe(code, ExitCode::unreadable_input) : code;
 }

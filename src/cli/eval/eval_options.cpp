@@ -166,7 +166,8 @@ void add_metric_options(CLI::App& app, EvalOptions& options, EvalArguments& give
   app.add_option("--metrics", given.metrics,
                  "Comma-separated list of metrics, or all (default: PSNR, SSIM, LPIPS, CLIP-IQA, "
                  "DOVER, E_warp, luma pulse and colour drift). iqa:NAME, such as iqa:musiq, runs a "
-                 "metric of your own pyiqa package, whose licence is non-commercial")
+                 "metric of your own pyiqa package, whose licence is non-commercial. With "
+                 "--compare, it also selects among stored scores")
       ->option_text("LIST");
   app.add_option("--protocol", given.protocol,
                  "Evaluation protocol: plain, dove, or a YAML file (default: dove with "
@@ -240,7 +241,7 @@ void add_paper_options(CLI::App& app, EvalOptions& options) {
       ->needs("--compare");
   auto* figure = app.add_option("--figure", options.figure,
                                 "Write the methods' crops and temporal profiles as one PNG, or as "
-                                "separate files into a folder")
+                                "separate files with a LaTeX layout, figure.tex, into a folder")
                      ->option_text("PATH")
                      ->needs("--compare");
   eval::FigureRequest& shown = options.shown;
@@ -332,8 +333,8 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
   evaluation.requires_weights = app.count("--metrics") > 0;
   evaluation.is_default_protocol = app.count("--protocol") == 0;
   if (upscales) evaluation.checked = eval::CheckedClips::inputs;
-  for (const char* name : {"--reference", "--input", "--frames", "--metrics", "--protocol",
-                           "--align", "--border", "--flow", "--ewarp-mode", "--dover-repeats",
+  for (const char* name : {"--reference", "--input", "--frames", "--protocol", "--align",
+                           "--border", "--flow", "--ewarp-mode", "--dover-repeats",
                            "--pulse-periods", "--weights", "--unchecked-weights", "--fresh"}) {
     if (app.count(name) > 0) options.scoring_options.emplace_back(name);
   }
@@ -343,6 +344,9 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
   });
   options.study.allows_other_frames =
       app.count("--align") > 0 && evaluation.protocol.align != eval::Align::refuse;
+  if (app.count("--metrics") > 0 && evaluation.metrics != eval::known_metrics()) {
+    options.study.metrics = evaluation.metrics;
+  }
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(given.device);

@@ -4,12 +4,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <opencv2/imgproc.hpp>
 #include <regex>
 #include <string>
 #include <system_error>
 #include <vector>
 
+#include "core/files/write_file.h"
+#include "eval/compare/figure_inputs.h"
+#include "eval/compare/markup.h"
 #include "eval/frame_stream.h"
 #include "media/image/image_bytes.h"
 #include "media/image/image_io.h"
@@ -55,38 +59,71 @@ cv::Mat marked_frame(const FigureCrops& crops, int height) {
   return frame;
 }
 
-/// Returns a column of the figure, `height` pixels high: the label, and the images below it.
-cv::Mat figure_column(const std::string& label, const std::vector<cv::Mat>& images, int height) {
-  const int text = cv::getTextSize(label, kLabelFont, kLabelScale, 1, nullptr).width;
-  const int width = std::max(text, images.front().cols) + kFigureGap;
-  cv::Mat column(height, width, CV_8UC3, cv::Scalar::all(255));
-  cv::putText(column, label, {(width - text) / 2, kLabelHeight - 10}, kLabelFont, kLabelScale,
-              cv::Scalar::all(0), 1, cv::LINE_AA);
-  int top = kLabelHeight;
-  for (const cv::Mat& image : images) {
-    image.copyTo(column(cv::Rect((width - image.cols) / 2, top, image.cols, image.rows)));
-    top += image.rows + kFigureGap;
-  }
-  return column;
-}
+struct FigureColumn {
+  std::string label;
+  cv::Mat image;
+};
 
-cv::Mat draw_figure(const FigureCrops& crops) {
+/// Returns the marked frame, and each crop above its profile. All images have the same height.
+std::vector<FigureColumn> figure_columns(const FigureCrops& crops) {
   const int box_height = static_cast<int>(crops.box.height);
   const int frames = static_cast<int>(crops.panels.front().profile.size(1));
   const int zoom = std::max(1, kCropSide / std::max(static_cast<int>(crops.box.width), box_height));
   const int time_zoom = std::max(1, kCropSide / 3 / frames);
-  const int images = zoom * box_height + kFigureGap + time_zoom * frames;
-  const int height = kLabelHeight + images + kFigureGap / 2;
-  std::vector<cv::Mat> columns = {figure_column(
-      fmt::format("{}, frame {}", crops.clip, crops.frame), {marked_frame(crops, images)}, height)};
+  std::vector<FigureColumn> columns = {
+      {fmt::format("{}, frame {}", crops.clip, crops.frame),
+       marked_frame(crops, zoom * box_height + kFigureGap + time_zoom * frames)}};
   for (const FigureCrops::Panel& panel : crops.panels) {
-    columns.push_back(figure_column(
-        panel.label, {enlarged(panel.crop, zoom, zoom), enlarged(panel.profile, zoom, time_zoom)},
-        height));
+    cv::Mat image = enlarged(panel.crop, zoom, zoom);
+    image.push_back(cv::Mat(kFigureGap, image.cols, CV_8UC3, cv::Scalar::all(255)));
+    image.push_back(enlarged(panel.profile, zoom, time_zoom));
+    columns.push_back({panel.label, image});
+  }
+  return columns;
+}
+
+/// Draws the columns side by side, each below its label.
+cv::Mat draw_figure(const std::vector<FigureColumn>& columns) {
+  std::vector<cv::Mat> labelled;
+  for (const auto& [label, image] : columns) {
+    const int text = cv::getTextSize(label, kLabelFont, kLabelScale, 1, nullptr).width;
+    const int width = std::max(text, image.cols) + kFigureGap;
+    cv::Mat& column = labelled.emplace_back(kLabelHeight + image.rows + kFigureGap / 2, width,
+                                            CV_8UC3, cv::Scalar::all(255));
+    cv::putText(column, label, {(width - text) / 2, kLabelHeight - 10}, kLabelFont, kLabelScale,
+                cv::Scalar::all(0), 1, cv::LINE_AA);
+    image.copyTo(column(cv::Rect((width - image.cols) / 2, kLabelHeight, image.cols, image.rows)));
   }
   cv::Mat figure;
-  cv::hconcat(columns, figure);
+  cv::hconcat(labelled, figure);
   return figure;
+}
+
+/// figure.tex does not use the crops' own files: LaTeX cannot include every name, and PDF viewers
+/// blur small images.
+std::string column_file(std::size_t column) { return fmt::format("figure-{}.png", column); }
+
+/// Lays the columns out across the line, each above its label.
+std::string latex_figure(const std::vector<FigureColumn>& columns) {
+  int width = -kFigureGap;
+  for (const FigureColumn& column : columns) width += column.image.cols + kFigureGap;
+  std::string text = fmt::format(
+      R"(% Needs \usepackage{{graphicx}}. \input this file in a figure or figure* environment.
+\begingroup\footnotesize
+\edef\folder{{\if\relax\CurrentFilePath\relax\else\CurrentFilePath/\fi}}%
+% The arguments are a fraction of the line's width, an image and its label.
+\def\panel#1#2#3{{\parbox[t]{{#1\linewidth}}{{\centering
+  \includegraphics[width=\linewidth]{{\folder#2}}\par
+  {}\strut#3}}}}}}%
+\noindent\makebox[\linewidth]{{%
+)",
+      kLatexShrink);
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    text += fmt::format("  \\panel{{{:.4f}}}{{{}}}{{{}}}{}\n",
+                        static_cast<double>(columns[i].image.cols) / width, column_file(i),
+                        latex_text(columns[i].label), i + 1 < columns.size() ? "\\hfill" : "}%");
+  }
+  return text + "\\endgroup\n";
 }
 
 void write_lossless(const fs::path& path, const at::Tensor& image) {
@@ -105,19 +142,33 @@ void check_figure_path(const fs::path& path) {
                                            path.string()));
 }
 
-void write_figure(const FigureCrops& crops, const fs::path& path) {
+void write_figure(const FigureCrops& crops, const fs::path& path,
+                  const std::set<fs::path>& inputs) {
+  const std::vector<FigureColumn> columns = figure_columns(crops);
   if (!names_folder(path)) {
-    media::write_png(path, draw_figure(crops));
+    check_figure_files({path}, inputs);
+    media::write_png(path, draw_figure(columns));
     return;
   }
-  std::error_code error;  // Writing the first file reports a failure.
-  fs::create_directories(path, error);
-  media::write_png(path / "frame.png", marked_frame(crops, static_cast<int>(crops.whole.size(1))));
+  std::map<fs::path, at::Tensor> originals;
   for (const FigureCrops::Panel& panel : crops.panels) {
     const std::string name = std::regex_replace(panel.label, std::regex("/"), "%2F") + ".png";
-    write_lossless(path / ("crop-" + name), panel.crop);
-    write_lossless(path / ("profile-" + name), panel.profile);
+    originals[path / ("crop-" + name)] = panel.crop;
+    originals[path / ("profile-" + name)] = panel.profile;
   }
+  std::map<fs::path, cv::Mat> drawn = {
+      {path / "frame.png", marked_frame(crops, static_cast<int>(crops.whole.size(1)))}};
+  for (std::size_t i = 0; i < columns.size(); ++i) drawn[path / column_file(i)] = columns[i].image;
+  const fs::path layout = path / "figure.tex";
+  std::vector<fs::path> files = {layout};
+  for (const auto& [file, image] : originals) files.push_back(file);
+  for (const auto& [file, image] : drawn) files.push_back(file);
+  check_figure_files(files, inputs);
+  std::error_code error;  // Writing the first file reports a failure.
+  fs::create_directories(path, error);
+  for (const auto& [file, image] : originals) write_lossless(file, image);
+  for (const auto& [file, image] : drawn) media::write_png(file, image);
+  write_file(layout, latex_figure(columns));
 }
 
 }  // namespace oasis::eval

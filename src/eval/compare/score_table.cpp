@@ -1,6 +1,7 @@
 #include "eval/compare/score_table.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
@@ -8,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "eval/means.h"
 #include "eval/results_text.h"
 #include "oasis/eval/protocol.h"
 
@@ -23,10 +25,9 @@ void rank_cells(ScoreTable::Row& row) {
     if (!std::isnan(cell.mean)) merits.insert(merit(cell));
   }
   if (merits.size() < 2) return;
-  const std::set distinct(merits.begin(), merits.end());
   for (ScoreTable::Cell& cell : row.cells) {
     if (std::isnan(cell.mean)) continue;
-    const auto rank = std::distance(distinct.find(merit(cell)), distinct.end());
+    const auto rank = 1 + std::distance(merits.upper_bound(merit(cell)), merits.end());
     if (rank <= 2) cell.rank = static_cast<int>(rank);
   }
 }
@@ -60,7 +61,10 @@ ScoreTable make_score_table(const Study& study) {
   }
   const bool has_published = !table.columns.empty();
   if (std::ranges::any_of(study.sets, &StudySet::has_stored_bicubic)) column(kBicubicMethod, false);
-  for (const std::string& method : study.methods) column(method, false);
+  for (const std::string& method : study.methods) {
+    const std::size_t place = column(method, false);
+    table.columns[place].remarks = method_remarks(study, method);
+  }
   bool has_seeds = false;
   for (const StudySet& set : study.sets) {
     for (const MetricInfo& metric : metrics_of(set)) {
@@ -76,6 +80,9 @@ ScoreTable make_score_table(const Study& study) {
         row.cells[place] = {method.means.at(metric.key), seed_deviation(set.seeds[i], metric.key)};
         if (set.has_other_frames[i]) table.columns[place].has_other_frames = true;
         has_seeds |= set.seeds[i].size() > 1;
+        // All methods are averaged over the same clips.
+        if (!is_partial_mean(method, metric.key, set.clips)) continue;
+        row.coverage = fmt::format("{} of {} clips", method.mean_clips.at(metric.key), set.clips);
       }
       rank_cells(row);
       table.rows.push_back(std::move(row));
@@ -89,8 +96,26 @@ ScoreTable make_score_table(const Study& study) {
   return table;
 }
 
+std::string method_remarks(const Study& study, const std::string& method) {
+  std::vector<std::string> remarks;
+  if (const auto found = study.early_steps.find(method); found != study.early_steps.end()) {
+    remarks.assign(found->second.begin(), found->second.end());
+  }
+  if (const auto found = study.mixed_keys.find(method);
+      found != study.mixed_keys.end() && !found->second.empty()) {
+    remarks.push_back(fmt::format("runs differ in {}", fmt::join(found->second, ", ")));
+  }
+  return remarks.empty() ? "" : fmt::format(" ({})", fmt::join(remarks, "; "));
+}
+
 std::string column_title(const ScoreTable::Column& column) {
-  return column.method + (column.has_other_frames ? "*" : "") + (column.is_published ? "†" : "");
+  return column.method + (column.has_other_frames ? "*" : "") + (column.is_published ? "†" : "") +
+         column.remarks;
+}
+
+std::string row_title(const ScoreTable::Row& row) {
+  return row.metric.label + (row.metric.higher_is_better ? " ↑" : " ↓") +
+         (row.coverage.empty() ? "" : " (" + row.coverage + ")");
 }
 
 std::string cell_text(const ScoreTable::Cell& cell, int decimals) {

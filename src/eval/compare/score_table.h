@@ -15,16 +15,18 @@ struct ScoreTable {
     std::string method;
     bool is_published = false;
     bool has_other_frames = false;
+    std::string remarks = {};  ///< see `method_remarks`
   };
   struct Cell {
     double mean = NAN;
     double deviation = NAN;  ///< over seeds; NaN for one seed
-    int rank = 0;            ///< 1 for the best printed value, 2 for the second best, or else 0
+    int rank = 0;            ///< 1 or 2 if no or one printed value is better, or else 0
   };
   struct Row {
     std::string set;
     MetricInfo metric;
     std::vector<Cell> cells;
+    std::string coverage = {};  ///< "2 of 3 clips"; empty if the means cover the whole set
   };
   std::vector<Column> columns;
   std::vector<Row> rows;
@@ -33,8 +35,15 @@ struct ScoreTable {
 
 ScoreTable make_score_table(const Study& study);
 
-/// Returns the method's name with the signs that the legend explains.
+/// Returns what must follow the name of `method` in a table, such as " (unfinished, step 20)" or
+/// " (runs differ in optimizer.lr)". It is usually empty.
+std::string method_remarks(const Study& study, const std::string& method);
+
+/// Returns the method's name with the signs that the legend explains, and its remarks.
 std::string column_title(const ScoreTable::Column& column);
+
+/// Returns the metric's label with an arrow, and the row's `coverage`.
+std::string row_title(const ScoreTable::Row& row);
 
 /// Returns "MEAN ± DEVIATION", the mean alone, or "-".
 std::string cell_text(const ScoreTable::Cell& cell, int decimals);

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,17 +21,23 @@ struct Source {
   /// The scores by test set. The set of clips and of a results file has an empty name.
   std::map<std::string, EvaluationResult> results;
   std::map<std::string, std::string> settings;  ///< of the run, by key
-  bool is_unfinished = false;                   ///< The run is still training, or was stopped.
+  /// The step at which the run finished, or stopped early by itself. It is empty for a run that is
+  /// still training or was interrupted.
+  std::optional<std::int64_t> final_step;
 
   bool is_clips() const { return files.empty(); }
 };
 
-/// Finds out what "PATH" or "NAME=PATH" is, without reading its scores. Throws `oasis::Error`
-/// (unreadable_input) for a run or model that has no test-set scores.
+/// Finds out what "PATH" or "NAME=PATH" is, without reading its scores. Both may contain "=": the
+/// path is the longest that exists. Throws `oasis::Error` (unreadable_input) for a run or model
+/// that has no test-set scores, and for a CSV report.
 Source find_source(const std::string& argument);
 
 /// Reads the `results` and `settings` of a source that is not clips.
 void read_source(Source& source);
+
+/// A run stores the step of its scores in the name of their method.
+std::optional<std::int64_t> stored_step(const EvaluationResult& result);
 
 /// Returns an absolute path without a trailing slash.
 std::filesystem::path full_path(const std::filesystem::path& path);

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 #include <map>
-#include <regex>
 #include <set>
+#include <span>
 #include <system_error>
 #include <utility>
 
@@ -14,6 +14,7 @@
 #include "core/files/utf8_name.h"
 #include "core/short_list.h"
 #include "eval/compare/comparability.h"
+#include "eval/compare/metric_selection.h"
 #include "eval/published.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
@@ -35,9 +36,10 @@ void label_sources(std::vector<Source>& sources) {
       seen[source.label] = 1;
       continue;
     }
-    paths.push_back(full_path(source.run.empty() ? source.path : source.run));
-    names.push_back(source.run.empty() ? source.results.begin()->second.method
-                                       : utf8_name(paths.back().filename()));
+    const bool is_run = !source.run.empty() && !source.folder.empty();
+    paths.push_back(full_path(is_run ? source.run : source.path));
+    names.push_back(is_run ? utf8_name(paths.back().filename())
+                           : source.results.begin()->second.method);
   }
   name_methods_apart(names, paths);
   for (auto name = names.begin(); Source & source : sources) {
@@ -91,11 +93,8 @@ std::string setting_of(const Source& source, const std::string& key, const char*
   return found == source.settings.end() ? absent : found->second;
 }
 
-/// A run stores the step of its scores in the name of their method.
 std::string scored_step(const EvaluationResult& result) {
-  static const std::regex step(R"(step (\d+)$)");
-  std::smatch found;
-  return std::regex_search(result.method, found, step) ? found.str(1) : "?";
+  return stored_step(result) ? std::to_string(*stored_step(result)) : "?";
 }
 
 std::string scored_step(const Source& run) {
@@ -109,6 +108,38 @@ std::string scored_step(const Source& run) {
   return steps.size() == 1 ? *steps.begin() : fmt::format("{}", fmt::join(by_set, ", "));
 }
 
+/// Describes the scores of `run` that are not those of its final model, for `Study::early_steps`.
+std::set<std::string> describe_early_steps(const Source& run) {
+  std::set<std::string> remarks;
+  for (const auto& [set, result] : run.results) {
+    std::string step = "step " + scored_step(result);
+    if (run.final_step) {
+      if (!stored_step(result) || stored_step(result) == run.final_step) continue;
+      step += fmt::format(" of {}", *run.final_step);
+    }
+    const auto has_other_step = [own = stored_step(result)](const auto& other) {
+      return stored_step(other.second) != own;
+    };
+    if (std::ranges::any_of(run.results, has_other_step)) step += " on " + set;
+    remarks.insert(run.final_step ? step : "unfinished, " + step);
+  }
+  return remarks;
+}
+
+/// Counts the test set's clips that any of `results` has scored or failed to score. An output
+/// without ground truth is no clip of a set that has ground truth.
+std::size_t count_set_clips(std::span<const EvaluationResult> results) {
+  std::set<std::string> names;
+  for (const EvaluationResult& result : results) {
+    const auto has_reference = [](const ClipResult& clip) { return !clip.reference.empty(); };
+    const bool is_paired = std::ranges::any_of(result.clips, has_reference);
+    for (const ClipResult& clip : result.clips) {
+      if (!is_paired || has_reference(clip)) names.insert(clip.name);
+    }
+  }
+  return names.size();
+}
+
 /// Returns a note for each method whose seeds were scored on `set` at different steps, as after
 /// early stopping. Throws if one of those runs is unfinished, since it would spoil the mean.
 std::vector<std::string> check_steps_of_seeds(const std::vector<Source>& sources,
@@ -118,7 +149,7 @@ std::vector<std::string> check_steps_of_seeds(const std::vector<Source>& sources
   for (const Source& source : sources) {
     if (source.run.empty() || !source.results.contains(set)) continue;
     steps[source.label].insert(scored_step(source.results.at(set)));
-    if (source.is_unfinished) unfinished.emplace(source.label, source.run);
+    if (!source.final_step) unfinished.emplace(source.label, source.run);
   }
   std::vector<std::string> notes;
   for (const auto& [method, own] : steps) {
@@ -212,12 +243,14 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
     results.push_back(std::move(source.results.at(name)));
     results.back().method = source.label;
     const fs::path stored = source.folder / train::kBicubicScores / (name + ".json");
-    if (bicubic.empty() && !source.run.empty() && fs::exists(stored)) bicubic = stored;
+    if (bicubic.empty() && !source.run.empty() && !source.folder.empty() && fs::exists(stored))
+      bicubic = stored;
   }
   if (std::ranges::count(sources, kBicubicMethod, &Source::label) > 0) bicubic.clear();
   if (!bicubic.empty()) {
     EvaluationResult baseline = read_results(bicubic);
     baseline.method = kBicubicMethod;
+    keep_metrics(baseline, options.metrics);
     if (is_scored_alike(baseline, results.front())) {
       results.push_back(std::move(baseline));
     } else {
@@ -227,7 +260,11 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
     }
   }
   if (!published.empty()) results.front().published = published;
+  // `compare` matches the clips' names, but keeps the clips of only each method's first seed.
+  std::size_t clips = 0;
+  for (const EvaluationResult& seed : results) clips = std::max(clips, count_set_clips({&seed, 1}));
   StudySet set{compare(std::move(results), options.allows_other_frames), name};
+  set.clips = std::max(clips, count_set_clips(set.methods));
   set.has_stored_bicubic = !bicubic.empty();
   set.notes.insert(set.notes.begin(), notes.begin(), notes.end());
   add_seed_differences(set, seeds);
@@ -244,6 +281,7 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
 Study compare_sources(std::vector<Source> sources, const StudyOptions& options) {
   label_sources(sources);
   assign_sets(sources);
+  keep_metrics(sources, options.metrics);
   Study study;
   std::map<std::string, std::size_t> position;
   std::map<std::string, std::set<std::string>> methods_by_set;
@@ -267,8 +305,9 @@ Study compare_sources(std::vector<Source> sources, const StudyOptions& options) 
                            [&](const Source& source) { return position[source.label]; });
   for (const Source& source : sources) {
     if (source.run.empty()) continue;
-    study.runs.push_back(
-        {source.label, source.run, setting_of(source, "seed", "?"), scored_step(source)});
+    study.runs.push_back({source.label, source.run, setting_of(source, "seed", "?"),
+                          scored_step(source), !source.final_step});
+    study.early_steps[source.label].merge(describe_early_steps(source));
   }
   study.settings = differing_settings(sources);
   for (const auto& [name, methods] : methods_by_set) {

@@ -1,7 +1,10 @@
 #pragma once
 
+#include <cstddef>
 #include <filesystem>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +20,7 @@ struct StudyOptions {
   bool allows_other_frames = false;  ///< see `find_other_frames`
   /// The published table to add. An empty name selects the table of each set's own name.
   std::optional<std::string> published = {};
+  std::vector<std::string> metrics = {};  ///< the only ones to compare; empty means all
 };
 
 struct ComparedRun {
@@ -24,6 +28,7 @@ struct ComparedRun {
   std::filesystem::path path;
   std::string seed;
   std::string step;  ///< the step that was scored, or one for each set if they differ
+  bool is_unfinished = false;
 };
 
 struct StudySet : SeedComparison {
@@ -32,6 +37,7 @@ struct StudySet : SeedComparison {
   std::vector<PairedDifference> seed_differences = {};
   std::vector<PublishedRow> published = {};  ///< only the comparable values
   bool has_stored_bicubic = false;           ///< It is the last method, and has no clips.
+  std::size_t clips = 0;  ///< how many the set has, even if not all methods have scored them
 };
 
 /// All that `--compare` finds: several methods, each with its seeds, on several test sets.
@@ -41,6 +47,11 @@ struct Study {
   std::vector<ComparedRun> runs;
   /// A table of the settings in which the methods' runs differ, with a header. It may be empty.
   std::vector<std::vector<std::string>> settings;
+  /// By method, the keys that affect the weights and differ among its runs.
+  std::map<std::string, std::vector<std::string>> mixed_keys;
+  /// By method, the scored steps that are not the last of a finished run: "unfinished, step 20", or
+  /// "step 20 of 40".
+  std::map<std::string, std::set<std::string>> early_steps;
 };
 
 /// Compares sources whose `results` are filled. Those with the same label are seeds of one method.

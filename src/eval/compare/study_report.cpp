@@ -26,7 +26,7 @@ using TextRows = std::vector<std::vector<std::string>>;
 
 /// Whether the study says no more than the comparison of its only set.
 bool is_plain_comparison(const Study& study, const ScoreTable& table) {
-  return study.sets.front().name.empty() && study.methods.size() > 1 &&
+  return study.sets.front().name.empty() && study.methods.size() > 1 && study.runs.empty() &&
          std::ranges::none_of(table.columns, &ScoreTable::Column::has_other_frames) &&
          std::ranges::all_of(study.sets.front().seeds,
                              [](const auto& own) { return own.size() == 1; });
@@ -58,7 +58,9 @@ TextRows summary_rows(const ScoreTable& table) {
       }
     }
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
-      rows[first + i][places[row.metric.key]] = cell_text(row.cells[i], row.metric.decimals);
+      std::string& cell = rows[first + i][places[row.metric.key]];
+      cell = cell_text(row.cells[i], row.metric.decimals);
+      if (cell != "-" && !row.coverage.empty()) cell += " (" + row.coverage + ")";
     }
   }
   std::erase_if(rows, [](const auto& row) {
@@ -80,6 +82,10 @@ Json study_json(const Study& study, bool for_page) {
       own["methods"][i]["seed_means"] = set.seeds[i];
       spell_numbers(own["methods"][i]["seed_means"]);
       own["methods"][i]["other_frames"] = static_cast<bool>(set.has_other_frames[i]);
+      const auto mixed = study.mixed_keys.find(set.methods[i].method);
+      own["methods"][i]["mixed_keys"] =
+          mixed == study.mixed_keys.end() ? std::vector<std::string>() : mixed->second;
+      own["methods"][i]["set_clips"] = set.clips;
     }
     for (const char* list : {"methods", "differences", "seed_differences"}) {
       for (Json& entry : own[list]) {
@@ -93,8 +99,11 @@ Json study_json(const Study& study, bool for_page) {
   }
   json["runs"] = Json::array();
   for (const ComparedRun& run : study.runs) {
-    json["runs"].push_back(
-        {{"method", run.method}, {"path", run.path}, {"seed", run.seed}, {"step", run.step}});
+    json["runs"].push_back({{"method", run.method},
+                            {"path", run.path},
+                            {"seed", run.seed},
+                            {"step", run.step},
+                            {"unfinished", run.is_unfinished}});
   }
   json["settings"] = study.settings;
   return json;
@@ -109,9 +118,7 @@ Json table_json(const ScoreTable& table) {
       cells.push_back({{"text", cell_text(cell, row.metric.decimals)}, {"rank", cell.rank}});
     }
     json["rows"].push_back(
-        {{"set", row.set},
-         {"metric", row.metric.label + (row.metric.higher_is_better ? " ↑" : " ↓")},
-         {"cells", std::move(cells)}});
+        {{"set", row.set}, {"metric", row_title(row)}, {"cells", std::move(cells)}});
   }
   return json;
 }
@@ -145,10 +152,14 @@ std::string to_text(const Study& study, std::size_t width) {
 std::string to_json(const Study& study) { return json_text(study_json(study, /*for_page=*/false)); }
 
 std::string to_csv(const Study& study) {
-  if (study.sets.front().name.empty()) return to_csv(study.sets.front());
-  std::string text = std::string(kComparisonCsvHeader) + ",set\n";
-  for (const StudySet& set : study.sets)
-    text += comparison_csv_rows(set, "," + csv_field(set.name));
+  const bool has_names = !study.sets.front().name.empty();
+  std::string text = std::string(kComparisonCsvHeader) + (has_names ? ",set\n" : "\n");
+  for (StudySet set : study.sets) {
+    for (EvaluationResult& each : set.methods) each.method += method_remarks(study, each.method);
+    for (PairedDifference& each : set.differences)
+      each.method += method_remarks(study, each.method);
+    text += comparison_csv_rows(set, has_names ? "," + csv_field(set.name) : "");
+  }
   return text;
 }
 

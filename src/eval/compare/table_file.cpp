@@ -7,13 +7,13 @@
 #include <cmath>
 #include <map>
 #include <set>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/files/write_file.h"
+#include "eval/compare/markup.h"
 #include "eval/compare/score_table.h"
 #include "eval/results_csv.h"
 #include "oasis/core/error.h"
@@ -21,45 +21,10 @@
 namespace oasis::eval {
 namespace {
 
-using Escape = std::pair<std::string_view, std::string_view>;
-
-// Brackets and stars would be read as arguments of the preceding \\ or rule.
-constexpr Escape kLatexEscapes[] = {{"\\", R"(\textbackslash{})"},
-                                    {"~", R"(\textasciitilde{})"},
-                                    {"^", R"(\textasciicircum{})"},
-                                    {"<", R"(\textless{})"},
-                                    {">", R"(\textgreater{})"},
-                                    {"|", R"(\textbar{})"},
-                                    {"[", "{[}"},
-                                    {"*", "{*}"},
-                                    {"--", "-{}-{}"},
-                                    {"±", R"($\pm$)"},
-                                    {"†", R"($^\dagger$)"},
-                                    {"↑", R"($\uparrow$)"},
-                                    {"↓", R"($\downarrow$)"}};
-
 /// How a markup language keeps text as text, and marks the two best values.
 struct Markup {
-  std::span<const Escape> escapes;
-  std::string_view special;  ///< the characters that get a backslash
+  std::string (*escape)(std::string_view);
   const char *best, *second;
-
-  std::string escape(std::string_view text) const {
-    std::string escaped;
-    while (!text.empty()) {
-      const auto found = std::ranges::find_if(
-          escapes, [&](const Escape& known) { return text.starts_with(known.first); });
-      if (found != escapes.end()) {
-        escaped += found->second;
-        text.remove_prefix(found->first.size());
-        continue;
-      }
-      if (special.find(text[0]) != std::string_view::npos) escaped += '\\';
-      escaped += static_cast<unsigned char>(text[0]) < ' ' ? ' ' : text[0];
-      text.remove_prefix(1);
-    }
-    return escaped;
-  }
 
   /// Returns the header and the rows. A set is named in its first row.
   std::vector<std::vector<std::string>> cells(const ScoreTable& table) const {
@@ -67,8 +32,8 @@ struct Markup {
     for (const auto& column : table.columns) rows[0].push_back(escape(column_title(column)));
     std::string set;
     for (const ScoreTable::Row& row : table.rows) {
-      rows.push_back({std::exchange(set, row.set) == row.set ? "" : escape(row.set),
-                      escape(row.metric.label + (row.metric.higher_is_better ? " ↑" : " ↓"))});
+      rows.push_back(
+          {std::exchange(set, row.set) == row.set ? "" : escape(row.set), escape(row_title(row))});
       for (const ScoreTable::Cell& cell : row.cells) {
         const char* const form = cell.rank == 1 ? best : cell.rank == 2 ? second : "{}";
         rows.back().push_back(
@@ -82,8 +47,8 @@ struct Markup {
   }
 };
 
-constexpr Markup kMarkdown{{}, R"(\`*_[]<>|&~$#)", "**{}**", "<ins>{}</ins>"};
-constexpr Markup kLatex{kLatexEscapes, "{}$&#_%", R"(\textbf{{{}}})", R"(\underline{{{}}})"};
+constexpr Markup kMarkdown{markdown_text, "**{}**", "<ins>{}</ins>"};
+constexpr Markup kLatex{latex_text, R"(\textbf{{{}}})", R"(\underline{{{}}})"};
 
 /// The notes of all sets, and the sources and caveats of the published values.
 std::vector<std::string> table_notes(const Study& study) {
@@ -116,7 +81,7 @@ std::string markdown_table(const ScoreTable& table, const std::vector<std::strin
   std::string text;
   for (const auto& row : rows) text += fmt::format("| {} |\n", fmt::join(row, " | "));
   for (const auto& lines : {table.legend, notes}) {
-    for (const std::string& line : lines) text += fmt::format("\n{}\n", kMarkdown.escape(line));
+    for (const std::string& line : lines) text += fmt::format("\n{}\n", markdown_text(line));
   }
   return text;
 }
@@ -124,8 +89,9 @@ std::string markdown_table(const ScoreTable& table, const std::vector<std::strin
 std::string latex_table(const ScoreTable& table, const std::vector<std::string>& notes) {
   const auto rows = kLatex.cells(table);
   const std::size_t width = rows[0].size(), methods = table.columns.size();
-  std::string text = "% Needs \\usepackage{booktabs}.\n";
-  for (const std::string& note : notes) text += fmt::format("% {}\n", Markup{}.escape(note));
+  std::string text = "% Needs \\usepackage{booktabs,graphicx}.\n";
+  for (const std::string& note : notes) text += fmt::format("% {}\n", single_line(note));
+  text += fmt::format("\\noindent{}%\n", kLatexShrink);
   text += fmt::format("\\begin{{tabular}}{{{}{}}}\n\\toprule\n", std::string(width - methods, 'l'),
                       std::string(methods, 'c'));
   for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -135,12 +101,13 @@ std::string latex_table(const ScoreTable& table, const std::vector<std::string>&
   text += "\\bottomrule\n";
   for (const std::string& line : table.legend) {
     text += fmt::format("\\multicolumn{{{}}}{{l}}{{\\footnotesize {}}} \\\\\n", width,
-                        kLatex.escape(line));
+                        latex_text(line));
   }
-  return text + "\\end{tabular}\n";
+  return text + "\\end{tabular}}\n";
 }
 
-/// The numbers are not rounded, and a method with several seeds has a second column.
+/// The numbers are not rounded, and a method with several seeds has a second column. A last
+/// column counts the clips of partial means, if there are any.
 std::string csv_table(const ScoreTable& table) {
   const auto number = [](double value) {
     return std::isnan(value) ? "," : fmt::format(",{}", value);
@@ -159,6 +126,10 @@ std::string csv_table(const ScoreTable& table) {
       const ScoreTable::Cell& cell = table.rows[n].cells[i];
       lines[n] += number(cell.mean) + (has_seeds ? number(cell.deviation) : "");
     }
+  }
+  if (std::ranges::any_of(table.rows, [](const auto& row) { return !row.coverage.empty(); })) {
+    header += ",note";
+    for (std::size_t n = 0; n < lines.size(); ++n) lines[n] += "," + table.rows[n].coverage;
   }
   return fmt::format("{}\n{}\n", header, fmt::join(lines, "\n"));
 }
