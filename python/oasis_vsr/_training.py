@@ -2,7 +2,6 @@
 
 import contextlib
 import dataclasses
-import json
 import os
 import signal
 import sys
@@ -82,7 +81,7 @@ def _running(losses: MakeLosses | None, on_step: OnStep | None) -> Iterator[tupl
 
 @callback("create_losses(str settings) -> ((str, bool)[], Dict(str, int))")
 def _create_losses(settings: str) -> tuple[list[tuple[str, bool]], dict[str, int]]:
-    _RUN.settings = Settings(json.loads(settings))
+    _RUN.settings = Settings.from_json(settings)
     _RUN.losses = Losses(_RUN.make_losses(_RUN.settings))
     return [(term.name, term.trains_critic) for term in _RUN.losses.terms], _RUN.losses.needs()
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <regex>
 #include <set>
 #include <system_error>
 
@@ -31,9 +32,21 @@ struct ConfigNode::State {
 
 namespace {
 
+/// Removes the underscores of a number in groups of three digits, such as 50_000. Other text, such
+/// as 2024_01_15 or 001_002, is returned unchanged.
+std::string without_digit_separators(std::string text) {
+  constexpr std::size_t longest = 64;  // std::regex overflows the stack on very long text.
+  if (text.size() > longest || text.find('_') == std::string::npos) return text;
+  static const std::regex grouped(R"([-+]?[1-9]\d{0,2}(_\d{3})+(\.\d*)?([eE][-+]?\d+)?)");
+  if (std::regex_match(text, grouped)) std::erase(text, '_');
+  return text;
+}
+
 template <typename T>
 bool decode_value(const YamlValue& value, T& result) {
-  return value.kind == YamlKind::scalar && YAML::convert<T>::decode(YAML::Node(value.text), result);
+  const YAML::Node node(std::is_arithmetic_v<T> ? without_digit_separators(value.text)
+                                                : value.text);
+  return value.kind == YamlKind::scalar && YAML::convert<T>::decode(node, result);
 }
 
 /// Also accepts a whole number with an exponent, such as 3e5.
@@ -53,8 +66,8 @@ void refuse_digit_group(const YamlValue& item) {
   const std::string digits = item.text.substr(0, item.text.find_first_not_of("0123456789"));
   if (digits.size() != 3 || digits.front() != '0') return;
   item.origin.fail(fmt::format(
-      "the list has the item {}, because a comma separates items: write numbers without a "
-      "thousands separator or leading zeros",
+      "the list has the item {}, because a comma separates items: use _ as a thousands separator, "
+      "and write numbers without leading zeros",
       item.text));
 }
 
@@ -84,14 +97,33 @@ std::string scalar_as_json(const YamlValue& value) {
   return std::isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
 }
 
+bool spells_number(const YamlValue& value) {
+  double number = 0;
+  return value.plain && decode_value(value, number);
+}
+
+/// A key with a leading zero, such as 011, is a name.
+std::string key_as_json(const YamlEntry& entry) {
+  std::int64_t whole = 0;
+  const bool is_integer =
+      entry.plain_key && (entry.key == "0" || !entry.key.starts_with('0')) &&
+      decode_value<std::int64_t>({.kind = YamlKind::scalar, .text = entry.key}, whole);
+  return is_integer ? fmt::to_string(whole) : quoted_yaml(entry.key);
+}
+
 std::string as_json(const YamlValue& value) {
   if (value.kind == YamlKind::null) return "null";
   if (value.kind == YamlKind::scalar) return scalar_as_json(value);
   std::vector<std::string> parts;
-  for (const YamlPointer& item : value.items) parts.push_back(as_json(*item));
+  bool follows_number = false;
+  for (const YamlPointer& item : value.items) {
+    if (follows_number && spells_number(*item)) refuse_digit_group(*item);
+    follows_number = spells_number(*item);
+    parts.push_back(as_json(*item));
+  }
   if (value.kind == YamlKind::list) return fmt::format("[{}]", fmt::join(parts, ","));
   for (const YamlEntry& entry : value.mapping.entries()) {
-    parts.push_back(quoted_yaml(entry.key) + ":" + as_json(*entry.value));
+    parts.push_back(quoted_yaml(key_as_json(entry)) + ":" + as_json(*entry.value));
   }
   return fmt::format("{{{}}}", fmt::join(parts, ","));
 }

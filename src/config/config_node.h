@@ -97,7 +97,8 @@ class ConfigNode {
   std::string dump() const;
   std::string one_line() const;
   /// This mapping as JSON, with `Infinity` and `NaN` as Python reads them. An unquoted scalar
-  /// becomes a boolean or a number if it spells one.
+  /// becomes a boolean or a number if it spells one. JSON has no integer keys, so each key is
+  /// encoded twice: its text is the JSON of a string or an integer.
   std::string json() const;
 
   /// Every value that is no mapping, as one line of YAML, by its dotted key: "loss.warp".

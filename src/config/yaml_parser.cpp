@@ -146,7 +146,8 @@ class YamlBuilder final : public YAML::EventHandler {
       parent.value->mapping.add(*parent.pending);
       parent.pending.reset();
     } else {
-      parent.pending = YamlEntry{new_key(*complete.value, origin), origin, nullptr};
+      parent.pending =
+          YamlEntry{new_key(*complete.value, origin), origin, nullptr, complete.value->plain};
     }
   }
 

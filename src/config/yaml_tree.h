@@ -27,6 +27,7 @@ struct YamlEntry {
   std::string key;
   YamlOrigin origin;  ///< Where the key was written.
   YamlPointer value;
+  bool plain_key = true;  ///< As `YamlValue::plain`.
 };
 
 /// A mapping that keeps its entries in file order. Keys are unique.

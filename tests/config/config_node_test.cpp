@@ -43,6 +43,28 @@ TEST(ConfigNode, AThousandsSeparatorInAListIsRefused) {
   EXPECT_EQ(node.texts("a").back(), "000");
 }
 
+TEST(ConfigNode, UnderscoresMayGroupThreeDigits) {
+  const auto node = ConfigNode::parse("a: [50_000, -1_234_567, 1_000e1]\nb: 1_000.5\n", "x.yaml");
+  EXPECT_EQ(node.integers("a"), (std::vector<std::int64_t>{50'000, -1'234'567, 10'000}));
+  EXPECT_EQ(node.number("b"), 1000.5);
+  EXPECT_EQ(node.texts("a").front(), "50_000");
+  for (const std::string text : {"5_0", "2024_001", "001_002", "_500", "500_", "1_0000"}) {
+    EXPECT_EQ(message_of([&] { ConfigNode::parse("a: " + text, "x.yaml").number("a"); }),
+              "x.yaml:1: 'a' should be a number");
+  }
+}
+
+TEST(ConfigNode, JsonTellsNumbersFromNames) {
+  const auto json = [](const std::string& text) {
+    return ConfigNode::parse(text, "x.yaml").json();
+  };
+  EXPECT_EQ(json("{0: 50_000, -2: '50_000', 1_000: 2024_01, '3': [5, '000'], 011: [5, 001_a]}"),
+            R"({"0":50000,"-2":"50_000","1000":"2024_01","\"3\"":[5,"000"],)"
+            R"("\"011\"":[5,"001_a"]})");
+  EXPECT_NE(message_of([&] { json("a: {b: [[50,000]]}"); }).find("thousands separator"),
+            std::string::npos);
+}
+
 TEST(ConfigNode, NamesFileLineAndNearestKey) {
   const auto node = ConfigNode::parse("steps: 1\nsave_evry: 2\n", "train.yaml");
   node.integer("steps");
