@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "nn/second_derivative.h"
+
 namespace oasis::nn {
 namespace {
 
@@ -38,6 +40,7 @@ class Recomputed : public torch::autograd::Function<Recomputed> {
 
   static variable_list backward(torch::autograd::AutogradContext* ctx,
                                 const variable_list& gradients) {
+    refuse_second_derivative("a layer with gradient checkpointing");
     const auto holder =
         c10::static_intrusive_pointer_cast<PartHolder>(ctx->saved_data["part"].toCapsule());
     const auto inputs = static_cast<std::size_t>(ctx->saved_data["inputs"].toInt());

@@ -15,7 +15,8 @@ using NetworkPart = std::function<at::Tensor(const std::vector<at::Tensor>& inpu
 /// gradients, and must then leave its inputs as they are; it must not draw random numbers.
 ///
 /// `parameters` are the tensors within `part` that gradients are to reach; they must be the ones
-/// that `part` reads. Without gradients to come this is just a call. No second derivatives.
+/// that `part` reads. Without gradients to come this is just a call. A second derivative
+/// throws `oasis::Error`.
 at::Tensor recompute(const NetworkPart& part, const std::vector<at::Tensor>& inputs,
                      const std::vector<at::Tensor>& parameters = {});
 

@@ -209,7 +209,7 @@ bool AdamW::takes(const at::Tensor& gradient) const {
   return is_usable(of_model) && is_usable(of_critic);
 }
 
-StepReport AdamW::step(const at::Tensor& gradient) {
+StepReport AdamW::step(const at::Tensor& gradient, const std::set<std::size_t>& unused) {
   const at::NoGradGuard no_grad;
   const std::int64_t k = steps_++;
   drop_unused(gradient, k);
@@ -233,18 +233,18 @@ StepReport AdamW::step(const at::Tensor& gradient) {
   ++critic_updates_;
   DeviceCounts counts;
   for (std::size_t i = 0; i < rules_.size(); ++i) {
-    if (!is_updated(rules_[i], k)) continue;
+    if (!is_updated(rules_[i], k) || unused.contains(i)) continue;
     at::Tensor& count = counts[++own_updates_[i]];
     if (!count.defined()) count = at::full({}, static_cast<double>(own_updates_[i]), mine.options());
     if (!rules_[i].of_critic && options_.rate.at(k, rules_[i].rate) > 0) report.moved_model = true;
   }
-  for (const Window& window : windows()) update(window, mine, k, counts);
+  for (const Window& window : windows()) update(window, mine, k, counts, unused);
   wait_for_transfers();
   return report;
 }
 
 void AdamW::update(const Window& window, const at::Tensor& gradient, std::int64_t k,
-                   const DeviceCounts& counts) {
+                   const DeviceCounts& counts, const std::set<std::size_t>& unused) {
   const at::Tensor master = fetch("master", window);
   const std::int64_t critic_first = std::max<std::int64_t>(critic_first_ - window.first, 0);
   const std::int64_t first_moved = options_.updates_model(k) ? 0 : critic_first;
@@ -259,7 +259,7 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, std::int64_
   std::vector<MuonMatrix> matrices;
   for (const Overlap& part : overlaps(ends_, comm_->rank() * shard_ + window.first, window.count)) {
     const UpdateRule& rule = rules_[part.tensor];
-    if (!is_updated(rule, k)) continue;
+    if (!is_updated(rule, k) || unused.contains(part.tensor)) continue;
     if (rule.muon) {
       const at::Tensor& parameter = parameters_[part.tensor].second;
       const std::int64_t rows = parameter.size(0);  // a convolution has one per output channel

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -121,8 +122,8 @@ class AdamW {
   /// Updates the parameters. `gradient`: what `GradientBuckets::finish` returns, the mean over the
   /// ranks of all parameters laid end to end, float32, padded to a multiple of the number of ranks.
   /// It is clipped in place, after the parts of parameters that this step does not update have
-  /// been set to zero.
-  StepReport step(const at::Tensor& gradient);
+  /// been set to zero. The parameters with the indices `unused` have no gradient, and are skipped.
+  StepReport step(const at::Tensor& gradient, const std::set<std::size_t>& unused = {});
 
   /// Whether a step with this gradient would be made: not if it has values that are not finite, or,
   /// without clipping, so large ones that the second moment could not hold their squares and those
@@ -180,7 +181,7 @@ class AdamW {
   std::int64_t updates_of_owner(std::size_t parameter) const;
   /// Applies step k of AdamW or Muon to `window`. `gradient` is this rank's whole shard.
   void update(const Window& window, const at::Tensor& gradient, std::int64_t k,
-              const DeviceCounts& counts);
+              const DeviceCounts& counts, const std::set<std::size_t>& unused);
   /// Writes this window of every rank into the parameters. A call of all ranks.
   void publish(const Window& window, const at::Tensor& values);
   /// The pieces of all ranks end to end on the CPU; empty on a rank that passes false.

@@ -237,7 +237,7 @@ at::Tensor TrainingLoss::perceptual_value(const Network& network, const at::Tens
 
 std::vector<LossValue> TrainingLoss::builtin_values(const LossInputs& in,
                                                     const MicroBatch& batch) const {
-  const bool of_model = !batch.critic_only;
+  const bool of_model = batch.updates_model;
   std::vector<LossValue> values;
   if (of_model && config_.latent > 0) values.push_back(latent_value(config_, in));
   if (of_model && config_.pixel != PixelLoss::off) values.push_back(pixel_value(config_, in));
@@ -258,7 +258,7 @@ std::vector<LossValue> TrainingLoss::builtin_values(const LossInputs& in,
       values.push_back({"dists", perceptual_value(*dists_, video, hq, batch), config_.dists});
     }
     if (discriminator_) {
-      add_adversarial_values(values, config_, *discriminator_, video, hq, batch.critic_only);
+      add_adversarial_values(values, config_, *discriminator_, video, hq, !of_model);
     }
   }
   if (of_model && flow_ && in.video.size(2) > 1) add_warp_values(values, config_, *flow_, in);
@@ -276,7 +276,7 @@ std::vector<LossValue> TrainingLoss::all_values(const LossInputs& in, const Micr
       if (custom != nullptr) custom->push_back(value);
     }
   }
-  if (batch.critic_only) return values;
+  if (!batch.updates_model) return values;
   for (const auto& term : more) std::ranges::move(term->forward(in), std::back_inserter(values));
   return values;
 }

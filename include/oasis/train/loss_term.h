@@ -57,6 +57,8 @@ struct LossValue {
   /// digits and underscores, and must be unique among all terms.
   std::string name;
   at::Tensor value;  ///< 0-dimensional: a mean over the micro-batch
+  /// With 0, the value is only logged. Otherwise, a value that is not zero and has no gradient in
+  /// the run's first update of the model is an error.
   double weight = 1;
   /// If set, the value is backpropagated but left out of the logged total. This is for the loss of
   /// a helper network, such as a discriminator.
@@ -70,13 +72,14 @@ class LossTerm {
 
   /// Computes the term's loss values for one micro-batch. Within a step, all ranks must return the
   /// same `LossValue::name`s. For a resumed run to be exact, the values may depend only on
-  /// `inputs`, `trained()`, `buffers()` and LibTorch's default random generator.
+  /// `inputs`, `trained()`, the buffers and LibTorch's default random generator.
   virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
 
   /// Returns this loss's own trainable parameters, such as a discriminator's: uniquely named leaf
   /// tensors on the training device that require gradients. The trainer optimizes them, averaging
   /// their gradients over ranks. It saves them in training checkpoints and
-  /// `<output>/critic.safetensors`, but not in the final model.
+  /// `<output>/critic.safetensors`, but not in the final model. A step skips a parameter that gets
+  /// no gradient on any rank, as PyTorch's optimizers do.
   ///
   /// Gradient clipping has two stages. The first clips the joint norm of all losses' parameter
   /// gradients. The second clips those and the model's gradients together. If the configuration
@@ -91,8 +94,12 @@ class LossTerm {
   /// earlier ones.
   virtual nn::NamedTensors buffers() const { return {}; }
 
+  /// Returns buffers that may never change, such as those of a pretrained network. The trainer
+  /// treats them like `buffers()`, but does not save those that still have their initial values.
+  virtual nn::NamedTensors frozen_buffers() const { return {}; }
+
   /// Returns weights that never change, and that are not saved. Before the first step, the trainer
-  /// copies them from rank 0 to the other ranks, as it does `trained()` and `buffers()`.
+  /// copies them from rank 0 to the other ranks, as it does `trained()` and the buffers.
   virtual nn::NamedTensors frozen() const { return {}; }
 
   /// Called once on every rank, after the first step of this process that updates the model. An

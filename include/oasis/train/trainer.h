@@ -31,8 +31,9 @@ struct ValidationResult;
 struct StepInfo {
   std::int64_t step = 0;  ///< optimizer steps so far, this one included
   int rank = 0;           ///< the rank of this process
-  /// The step's row of `log.csv`, averaged over all ranks: "loss", "loss/NAME", "rate",
-  /// "grad_norm" and others.
+  /// The step's values in `log.csv`, the same on all ranks: "loss", "loss/NAME", "rate" and others.
+  /// Every `train.validate_every` steps and at the last one, they include the scores
+  /// "validation/METRIC" and "evaluation/SET/METRIC". A step of the critic alone has no "loss".
   const std::map<std::string, double>& values;
   /// The model after this step's update. The next step overwrites any changes that the callback
   /// makes to its weights.
@@ -68,7 +69,8 @@ struct Extensions {
   std::function<LossTerms(c10::Device)> losses = {};
   /// Supplies the training samples, in place of the configuration's `data.train`.
   std::shared_ptr<const data::SampleSource> samples = {};
-  /// Called on every rank after each optimizer step, without gradients. A dry run never calls it.
+  /// Called on every rank after each optimizer step and its validation, without gradients. A dry
+  /// run never calls it.
   std::function<void(StepInfo&)> on_step = {};
   /// Reads your own settings from the configuration's section `custom:`, and returns what the
   /// custom losses need. A key of that section that the function does not read is an error. It must
@@ -114,8 +116,8 @@ class Trainer {
 
   /// Restores the output folder's newest usable training checkpoint (docs/restarts.md); returns
   /// false if there is none. Throws `oasis::Error` if the checkpoint's parameters differ from the
-  /// model's in name, shape or order. If only the set of `Extensions` or the custom losses' names
-  /// have changed, it warns and resumes.
+  /// model's in name, shape or order, or if steps remain and all of the run's custom losses are
+  /// gone. If only the set of `Extensions` or the losses' names have changed, it warns and resumes.
   bool resume();
 
   /// Trains to the last step and writes the model to `<output>/model`. If a resumed run has already

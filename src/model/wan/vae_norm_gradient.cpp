@@ -7,6 +7,7 @@
 
 #include "model/wan/vae_layers.h"
 #include "nn/custom_kernels.h"
+#include "nn/second_derivative.h"
 
 namespace oasis::model {
 namespace {
@@ -30,6 +31,7 @@ class PaddedNormSilu : public torch::autograd::Function<PaddedNormSilu> {
 
   static torch::autograd::variable_list backward(torch::autograd::AutogradContext* ctx,
                                                  const torch::autograd::variable_list& gradients) {
+    nn::refuse_second_derivative("the VAE's fused norm");
     const auto saved = ctx->get_saved_variables();
     const at::Tensor& x = saved[0];
     const std::int64_t before = ctx->saved_data["before"].toInt(), frames = x.size(2);

@@ -5,6 +5,7 @@
 
 #include "nn/cuda/row_gradients.h"
 #include "nn/cuda_kernels.h"
+#include "nn/second_derivative.h"
 
 namespace oasis::nn {
 namespace {
@@ -21,6 +22,7 @@ struct FusedLayerNorm : torch::autograd::Function<FusedLayerNorm> {
   }
 
   static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {
+    refuse_second_derivative("the fused layer norm");
     const variable_list saved = ctx->get_saved_variables();
     const RowGradients found = fused_layer_norm_backward(gradients[0], saved[0], saved[1],
                                                          ctx->saved_data["eps"].toDouble());
@@ -37,6 +39,7 @@ struct FusedNormRope : torch::autograd::Function<FusedNormRope> {
   }
 
   static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {
+    refuse_second_derivative("the fused norm of queries and keys");
     const variable_list saved = ctx->get_saved_variables();
     const RowGradients found = fused_norm_rope_backward(
         gradients[0], saved[0], saved[1], ctx->saved_data["eps"].toDouble(), saved[2]);
@@ -52,6 +55,7 @@ struct FusedAddGated : torch::autograd::Function<FusedAddGated> {
   }
 
   static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {
+    refuse_second_derivative("the fused gated residual");
     const variable_list saved = ctx->get_saved_variables();
     const RowGradients found = fused_add_gated_backward(gradients[0], saved[0], saved[1]);
     return {gradients[0], found.rows, found.weight};

@@ -73,10 +73,14 @@ at::Tensor Comm::all_gather(const at::Tensor& piece) {
   return full;
 }
 
+at::Tensor Comm::all_gather_from_cpu(const at::Tensor& piece) {
+  if (!group_) return piece;
+  return all_gather(piece.to(group_->getBoundDeviceId().value_or(c10::Device(c10::kCPU)))).cpu();
+}
+
 std::vector<std::int64_t> Comm::all_gather(std::int64_t number) {
   if (!group_) return {number};
-  const c10::Device device = group_->getBoundDeviceId().value_or(c10::Device(c10::kCPU));
-  const at::Tensor all = all_gather(at::full({1}, number, at::kLong).to(device)).cpu();
+  const at::Tensor all = all_gather_from_cpu(at::full({1}, number, at::kLong));
   const auto* first = all.const_data_ptr<std::int64_t>();
   return {first, first + all.numel()};
 }
@@ -85,7 +89,7 @@ std::vector<std::string> Comm::all_gather_text(const std::string& text) {
   const std::vector<std::int64_t> lengths = all_gather(std::ssize(text));
   const at::Tensor padded = at::full({std::ranges::max(lengths) + 1}, 0, at::kByte);
   text.copy(static_cast<char*>(padded.data_ptr()), text.size());
-  const at::Tensor all = all_gather(padded);
+  const at::Tensor all = all_gather_from_cpu(padded);
   std::vector<std::string> texts;
   for (const char* next = static_cast<const char*>(all.const_data_ptr()); const auto n : lengths) {
     texts.emplace_back(next, n);

@@ -36,12 +36,15 @@ class Comm {
   at::Tensor all_gather(const at::Tensor& piece);
   /// The numbers that the ranks give, in their order, the same everywhere.
   std::vector<std::int64_t> all_gather(std::int64_t number);
-  /// The same for texts of any length. The group must be one for the CPU.
+  /// The same for texts of any length.
   std::vector<std::string> all_gather_text(const std::string& text);
   /// Returns when all ranks have called it.
   void barrier();
 
  private:
+  /// `all_gather` for a piece and a result on the CPU, whichever device the group is for.
+  at::Tensor all_gather_from_cpu(const at::Tensor& piece);
+
   c10::intrusive_ptr<c10d::Backend> group_;
   std::vector<c10::intrusive_ptr<c10d::Work>> sums_;
 };

@@ -8,6 +8,8 @@
 
 #include <cmath>
 
+#include "oasis/core/error.h"
+
 namespace oasis::train {
 namespace {
 
@@ -66,7 +68,10 @@ GradientBuckets::~GradientBuckets() {
 void GradientBuckets::begin(bool first, bool last) {
   if (first) flat_.zero_();
   for (Bucket& bucket : buckets_) bucket.missing = bucket.members;
-  for (Place& place : places_) place.filled = false;
+  for (Place& place : places_) {
+    place.filled = false;
+    if (first) place.reached = false;
+  }
   next_ = 0;
   sending_ = last;
 }
@@ -76,7 +81,13 @@ void GradientBuckets::take(std::size_t parameter, const at::Tensor& tensor) {
   if (!tensor.grad().defined()) return;
   const torch::NoGradGuard no_grad;
   Place& place = places_[parameter];
+  if (place.bucket < next_ && comm_->world() > 1) {
+    throw Error("a second gradient of '" + parameters_[parameter].first +
+                "' arrived after the first was sent to the other ranks: a model or adapter may "
+                "use a parameter in only one backward pass, nested ones included");
+  }
   place.values.add_(tensor.grad());
+  place.reached = true;
   tensor.mutable_grad() = at::Tensor();
   if (place.filled) return;
   place.filled = true;

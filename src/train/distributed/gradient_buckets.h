@@ -30,13 +30,17 @@ class GradientBuckets {
   GradientBuckets& operator=(const GradientBuckets&) = delete;
 
   /// Before the backward pass of each micro-batch; `first` forgets the step before, `last` lets
-  /// complete buckets be sent.
+  /// complete buckets be sent. With `last`, the backward pass throws `oasis::Error` if a gradient
+  /// arrives for a bucket that has been sent to other ranks.
   void begin(bool first, bool last);
 
   /// After the last backward pass: sends what no gradient came for, waits, and returns the mean
   /// over the ranks `[count + padding]`, in the layout of `AdamW::step(mean)`. Valid until the next
   /// `begin`.
   at::Tensor finish();
+
+  /// Whether this rank has computed a gradient for the parameter with this index in this step.
+  bool has_any(std::size_t parameter) const { return places_[parameter].reached; }
 
  private:
   struct Bucket {
@@ -47,7 +51,8 @@ class GradientBuckets {
   struct Place {
     at::Tensor values;  ///< a view of `flat_` in the parameter's shape
     std::size_t bucket = 0;
-    bool filled = false;  ///< in this pass
+    bool filled = false;   ///< in this pass
+    bool reached = false;  ///< in this step
   };
   class Hook;
 

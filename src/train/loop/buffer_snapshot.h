@@ -15,10 +15,12 @@ class BufferSnapshot {
   void restore() const;
   /// Overwrites the buffers on every rank with rank 0's snapshot. All ranks must call this.
   void broadcast(Comm& comm);
+  /// The bytes of all buffers, concatenated; undefined if there are none.
+  const at::Tensor& bytes() const { return bytes_; }
 
  private:
   const nn::NamedTensors& buffers_;
-  at::Tensor bytes_;  ///< the bytes of all buffers, concatenated; undefined if there are none
+  at::Tensor bytes_;
 };
 
 }  // namespace oasis::train

@@ -24,7 +24,8 @@ std::optional<TrainingState> Checkpointer::load() {
   std::optional<TrainingState> state = folder_.load_newest(comm_);
   if (state && state->composition) {
     composition_.resume_from(*state->composition,
-                             config_.output / "checkpoints" / checkpoint_name(state->step));
+                             config_.output / "checkpoints" / checkpoint_name(state->step),
+                             /*takes_steps=*/state->step < config_.steps);
   }
   return state;
 }

@@ -18,7 +18,7 @@ class Checkpointer {
   Checkpointer(const TrainConfig& config, Comm& comm, CompositionCheck& composition);
 
   /// Returns the state of the newest usable checkpoint, if there is one. Throws `oasis::Error` if
-  /// the checkpoint's trained parameters differ from the run's in name, shape or order.
+  /// the run cannot continue from it (`CompositionCheck::resume_from`).
   std::optional<TrainingState> load();
   void continue_from(const TrainingState& state);
 

@@ -7,14 +7,15 @@
 #include <utility>
 
 #include "model/custom/base_models.h"
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/run/run_results.h"
 
 namespace oasis::train {
 
 CompositionCheck::CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions,
-                                   bool warns, const std::string& bases)
-    : warns_(warns) {
+                                   bool has_terms, bool warns, const std::string& bases)
+    : has_terms_(has_terms), warns_(warns) {
   current_.bases = bases;
   for (const auto& [name, tensor] : parameters) {
     current_.parameters.emplace_back(as_recorded(name), tensor.sizes().vec());
@@ -25,7 +26,20 @@ CompositionCheck::CompositionCheck(const nn::NamedTensors& parameters, const Ext
   if (extensions.on_step) current_.extensions.insert("on_step");
 }
 
-void CompositionCheck::resume_from(const RunComposition& saved, const std::string& checkpoint) {
+void CompositionCheck::resume_from(const RunComposition& saved, const std::string& checkpoint,
+                                   bool takes_steps) {
+  // A program may supply `losses` that return no terms, as for the baseline of an ablation.
+  const bool had_values = std::ranges::any_of(
+      saved.loss_values, [](const auto& names) { return !names.second.empty(); });
+  const bool lacks_extension =
+      saved.extensions.contains("losses") && !current_.extensions.contains("losses");
+  if (takes_steps && !has_terms_ && (had_values || lacks_extension)) {
+    throw Error(ExitCode::usage,
+                fmt::format("{}: the run was trained with custom losses, and now has none. Resume "
+                            "with the program and losses that began it; to train without them, "
+                            "begin a new run with this run's model as start",
+                            checkpoint));
+  }
   checkpoint_ = checkpoint;
   warn_of_change("extensions", saved.extensions, current_.extensions);
   if (warns_) model::warn_of_changed_bases(saved.bases, current_.bases, checkpoint);

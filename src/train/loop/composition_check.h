@@ -13,15 +13,17 @@ namespace oasis::train {
 /// the custom losses. On a resume, checks that these are the same as in the checkpoint.
 class CompositionCheck {
  public:
-  /// Set `warns` on one rank only, so that each warning is logged once. `bases` is the YAML list of
-  /// the pretrained models that a user's custom model is built on (`model::record_bases`).
-  CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions, bool warns,
-                   const std::string& bases = {});
+  /// `has_terms` says whether `Extensions::losses` has returned any. Set `warns` on one rank only,
+  /// so that each warning is logged once. `bases` is the YAML list of the pretrained models that a
+  /// user's custom model is built on (`model::record_bases`).
+  CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions, bool has_terms,
+                   bool warns, const std::string& bases = {});
 
   /// Compares this run with the composition `saved` in a checkpoint. Warns if the extensions or the
   /// base models have changed, and throws `oasis::Error` (unreadable_input) if the trained
-  /// parameters have. `checkpoint` is the name to use in these messages.
-  void resume_from(const RunComposition& saved, const std::string& checkpoint);
+  /// parameters have. If the run `takes_steps`, also throws (usage) if all custom losses are gone.
+  /// `checkpoint` is the name to use in these messages.
+  void resume_from(const RunComposition& saved, const std::string& checkpoint, bool takes_steps);
 
   /// Records the names of the values that the user's losses returned in one step. After a resume,
   /// warns if the checkpoint has other names. This is checked once for a step that updates the
@@ -35,7 +37,7 @@ class CompositionCheck {
                       const std::set<std::string>& now);
 
   RunComposition current_;
-  bool warns_;
+  bool has_terms_, warns_;
   std::string checkpoint_, last_warning_;
   /// The names of the custom loss values in the resumed checkpoint, under "model_step" and
   /// "critic_step". An entry is removed once a step of that kind has been compared with it.

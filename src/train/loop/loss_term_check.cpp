@@ -1,5 +1,8 @@
 #include "train/loop/loss_term_check.h"
 
+#include <fmt/format.h>
+
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loop/unregistered_tensors.h"
 
@@ -11,32 +14,36 @@ void LossTermCheck::add(const std::vector<LossValue>& values, const TrainableMod
   std::set<const void*> learning, of_model;
   for (const auto& item : trained) learning.insert(item.second.unsafeGetTensorImpl());
   for (const auto& item : model.frozen()) of_model.insert(item.second.unsafeGetTensorImpl());
-  for (const at::Tensor& leaf : graph_leaves({output.latent, output.video})) {
+  for (const at::Tensor& leaf : graph_ends({output.latent, output.video}).leaves) {
     of_model.insert(leaf.unsafeGetTensorImpl());
   }
   for (const LossValue& value : values) {
     if (value.weight == 0) continue;
     Value& found = values_[value.name];
-    found.is_fine = found.is_fine || value.auxiliary;
-    for (const at::Tensor& leaf : graph_leaves({value.value})) {
+    const GraphEnds ends = graph_ends({value.value});
+    if (ends.may_hide_leaves) found.has_gradient = true;
+    for (const at::Tensor& leaf : ends.leaves) {
       const void* address = leaf.unsafeGetTensorImpl();
       if (learning.contains(address)) {
-        found.is_fine = true;
+        found.has_gradient = true;
       } else if (!of_model.contains(address) && seen_.insert(address).second) {
         found.untrained.emplace_back(leaf.getIntrusivePtr());
       }
     }
+    if (!found.has_gradient && value.value.item<double>() != 0) found.is_zero = false;
   }
 }
 
-void LossTermCheck::warn() const {
+void LossTermCheck::report(bool is_first_update) const {
   for (const auto& [name, value] : values_) {
-    if (!value.is_fine) {
-      log::warn(
-          "loss term '{}' has a weight, but no gradient in the model's first update. Unless it "
-          "starts later, it trains nothing: look for a detach() or NoGradGuard. To only log it, "
-          "set its weight to 0",
+    if (!value.has_gradient && !value.is_zero) {
+      const std::string problem = fmt::format(
+          "loss term '{}' is not zero, but has no gradient, so it trains nothing. Compute it from "
+          "something that is trained, with gradients enabled and without detach() or item(). A "
+          "loss that starts later must be zero until then",
           name);
+      if (is_first_update) throw Error(ExitCode::usage, problem);
+      log::warn("{}", problem);
     }
     std::vector<at::Tensor> weights;
     for (const WeakTensor& leaf : value.untrained) {
@@ -45,8 +52,7 @@ void LossTermCheck::warn() const {
     if (weights.empty()) continue;
     log::warn(
         "loss term '{}' uses tensors that require gradients, but are neither trained nor saved "
-        "({}). List them in LossTerm::trained (in Python, make them part of a Critic), or freeze "
-        "them with requires_grad_(false)",
+        "({}). Make them parameters of a critic, or freeze them",
         name, count_by_shape(weights));
   }
 }

@@ -69,7 +69,6 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
                      const std::optional<TrainingPlan>& plan, bool warns)
     : config_(config),
       device_(device),
-      has_callback_(extensions.on_step != nullptr),
       checks_graph_(warns),
       term_check_(warns && extensions.losses ? std::optional(LossTermCheck()) : std::nullopt),
       loss_(config.loss, device, precision_from(config.precision, device),
@@ -93,18 +92,11 @@ AdamW::Parameters Objective::parameters() const {
   return checked_parameters(std::move(all), device_);
 }
 
-nn::NamedTensors Objective::loss_buffers() const {
-  nn::NamedTensors all;
-  for (const auto& term : loss_.custom_terms()) {
-    for (const auto& buffer : term->buffers()) all.push_back(buffer);
-  }
-  return checked_buffers(std::move(all));
-}
-
 void Objective::share_losses(Comm& comm) const {
   if (comm.world() == 1) return;
   for (const auto& term : loss_.custom_terms()) {
-    for (const nn::NamedTensors& tensors : {term->trained(), term->buffers(), term->frozen()}) {
+    for (const nn::NamedTensors& tensors :
+         {term->trained(), term->buffers(), term->frozen_buffers(), term->frozen()}) {
       // One tensor at a time, since a copy of a whole teacher may not fit on the device.
       for (const auto& tensor : tensors) BufferSnapshot({tensor}, device_).broadcast(comm);
     }
@@ -116,7 +108,6 @@ MicroBatch Objective::make_batch(const std::vector<data::TrainingSample>& sample
   MicroBatch batch = collate(samples, config_, device_);
   batch.step = step;
   batch.updates_model = config_.optimizer.updates_model(step);
-  batch.critic_only = !batch.updates_model && !has_callback_;
   // A user's losses and adapter may draw noise and dropout from the default generator.
   if (config_.supplied.losses || !config_.adapter.empty()) at::manual_seed(batch.seed);
   return batch;
@@ -124,9 +115,9 @@ MicroBatch Objective::make_batch(const std::vector<data::TrainingSample>& sample
 
 StepPrediction Objective::predict(const MicroBatch& batch) {
   const at::AutoGradMode gradients(batch.updates_model);
-  StepPrediction pass = batch.critic_only ? trained_.critic_pass(batch) : trained_.pass(batch);
+  StepPrediction pass = batch.updates_model ? trained_.pass(batch) : trained_.critic_pass(batch);
   require_shape_of_target(
-      pass, batch.critic_only ? config_.loss.adversarial > 0 : config_.loss.needs_video());
+      pass, batch.updates_model ? config_.loss.needs_video() : config_.loss.adversarial > 0);
   if (batch.updates_model && std::exchange(checks_graph_, false)) {
     warn_of_unregistered_tensors(pass.output, model(), parameters());
   }
@@ -149,16 +140,17 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
     throw Error("no term of the loss depends on a trained parameter");
   }
 
-  if (!batch.critic_only) add_value(values, "loss", fraction * total.detach());
+  if (batch.updates_model) add_value(values, "loss", fraction * total.detach());
   for (const auto& [name, value] : terms) add_value(values, "loss/" + name, fraction * value);
   // Measure the PSNR gain over bicubic. This may run the decoder, so it comes after the backward
   // pass has freed the DiT's activations.
   add_gains(values, trained_, pass, batch, /*may_decode=*/with_gain);
 }
 
-void Objective::end_model_step() {
+void Objective::end_model_step(std::int64_t step) {
   if (std::exchange(has_updated_model_, true)) return;
-  if (term_check_) term_check_->warn();
+  if (term_check_)
+    term_check_->report(/*is_first_update=*/step == config_.optimizer.next_model_step(0));
   term_check_.reset();
   for (const auto& term : loss_.custom_terms()) term->after_first_update();
 }

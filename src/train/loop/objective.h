@@ -38,8 +38,7 @@ class Objective {
   }
   /// The trained parameters: the model's, then those of the losses.
   AdamW::Parameters parameters() const;
-  /// Asks the custom losses for their buffers, which they may have replaced since the last call.
-  nn::NamedTensors loss_buffers() const;
+  const LossTerms& custom_terms() const { return loss_.custom_terms(); }
   /// Gives the custom losses of every rank the weights and buffers of rank 0. All ranks must call
   /// this.
   void share_losses(Comm& comm) const;
@@ -51,9 +50,9 @@ class Objective {
                 double fraction, bool with_gain, DeviceValues& values);
   /// Returns the names of the custom loss values that have been computed since the last call.
   std::set<std::string> take_custom_names() { return loss_.take_custom_names(); }
-  /// Call this after each step that updates the model. The first call logs the warnings of
-  /// `LossTermCheck` about the user's loss terms, and calls their `after_first_update`.
-  void end_model_step();
+  /// Call this after each `step` that updates the model, counted from 0. The first call reports
+  /// what `LossTermCheck` found in the user's loss terms, and calls their `after_first_update`.
+  void end_model_step(std::int64_t step);
 
  private:
   /// Stacks `samples` into a micro-batch on the device. If a user's losses or adapter may draw
@@ -63,9 +62,6 @@ class Objective {
 
   const TrainConfig& config_;
   c10::Device device_;
-  /// Whether the user has set a step callback (`Extensions::on_step`). If so, every step computes
-  /// all loss values, even a step that does not update the model.
-  bool has_callback_;
   /// True until the first training pass has checked that the model's output depends on no tensor
   /// that requires a gradient but is not a registered parameter.
   bool checks_graph_;

@@ -62,6 +62,7 @@ void Reporter::begin(std::int64_t step, const LogFilter& will_repeat) {
 
 void Reporter::add_step(std::int64_t step, const StepResult& result) {
   if (!log_) return;
+  scores_.clear();
   if (untimed_steps_left_-- <= 0) {
     times_ = {times_.steps + 1, times_.seconds + result.seconds, times_.waited + result.waited};
   }
@@ -77,8 +78,13 @@ void Reporter::add_step(std::int64_t step, const StepResult& result) {
   progress_->update(step);
 }
 
-void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since) {
+void Reporter::add_scores(std::int64_t step, const LogRow& row) {
   log_->add(step, row);
+  scores_.insert(row.begin(), row.end());
+}
+
+void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since) {
+  add_scores(step, row);
   if (step > 0 && step == same_set_since) {
     log::info(
         "step {}: the validation clips or their settings have changed, so earlier scores are not "

@@ -30,8 +30,11 @@ class Reporter {
   /// nothing on the other ranks. See `TrainingLog` for `will_repeat`.
   void begin(std::int64_t step, const LogFilter& will_repeat);
   void add_step(std::int64_t step, const StepResult& result);
+  void add_scores(std::int64_t step, const LogRow& row);
+  /// Adds scores, and compares them with those of earlier validations.
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
-  void add_evaluation(std::int64_t step, const LogRow& row) { log_->add(step, row); }
+  /// The scores that were added since the last step.
+  const LogRow& scores() const { return scores_; }
   /// While paused, the progress line is not drawn, and the time does not count towards its speed.
   void set_paused(bool paused);
   void flush();
@@ -45,6 +48,7 @@ class Reporter {
   LoaderWatch loader_watch_;
   std::int64_t untimed_steps_left_;
   StepTimes times_;
+  LogRow scores_;
   bool warned_of_blur_ = false;
 };
 

@@ -2,6 +2,10 @@
 
 #include <ATen/ATen.h>
 
+#include <bit>
+#include <cstdint>
+#include <sstream>
+
 #include "model/bicubic_x4.h"
 #include "train/sharpness.h"
 
@@ -39,6 +43,21 @@ void add_gains(DeviceValues& values, const ModelInTraining& trained, const StepP
   } else if (may_decode && trained.gain == GainSource::frames_or_decoded_latent) {
     add_gains_of(values, trained.model->decode_latent(latent, batch.lq), batch.lq, batch.hq);
   }
+}
+
+LogRow broadcast_row(const LogRow& row, Comm& comm) {
+  // Values travel as their bits, which keeps them exact in any locale.
+  std::string text;
+  for (const auto& [name, value] : row) {
+    text += name + '\0' + std::to_string(std::bit_cast<std::uint64_t>(value)) + '\0';
+  }
+  std::istringstream received(comm.all_gather_text(text).front());
+  LogRow shared;
+  std::string name, bits;
+  while (std::getline(received, name, '\0') && std::getline(received, bits, '\0')) {
+    shared[name] = std::bit_cast<double>(std::stoull(bits));
+  }
+  return shared;
 }
 
 }  // namespace oasis::train

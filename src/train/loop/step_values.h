@@ -5,7 +5,9 @@
 #include <map>
 #include <string>
 
+#include "train/distributed/comm.h"
 #include "train/models/trainable_model.h"
+#include "train/run/training_log.h"
 
 namespace oasis::train {
 
@@ -24,5 +26,8 @@ void add_value(DeviceValues& values, const std::string& name, const at::Tensor& 
 /// nothing.
 void add_gains(DeviceValues& values, const ModelInTraining& trained, const StepPrediction& pass,
                const MicroBatch& batch, bool may_decode);
+
+/// Returns the `row` of rank 0. All ranks must call this.
+LogRow broadcast_row(const LogRow& row, Comm& comm);
 
 }  // namespace oasis::train

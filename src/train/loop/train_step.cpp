@@ -4,6 +4,7 @@
 #include <c10/core/CachingDeviceAllocator.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 
 #include "checkpoint/buffers.h"
@@ -34,7 +35,8 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       comm_(std::move(comm)),
       early_plan_(config.kind->plan_step(config, device, *comm_)),
       objective_(config, device, extensions, early_plan_, /*warns=*/comm_->rank() == 0),
-      composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0, objective_.bases()) {
+      composition_(parameters_, extensions, !objective_.custom_terms().empty(),
+                   /*warns=*/comm_->rank() == 0, objective_.bases()) {
   require_divisible_batch(config, comm_->world());
   if (const auto changes = adapter_changes_since_start(config);
       !changes.empty() && comm_->rank() == 0) {
@@ -62,12 +64,16 @@ AdamW TrainStep::make_optimizer() {
 
 nn::NamedTensors TrainStep::find_changing_buffers() const {
   nn::NamedTensors buffers = model().stored_buffers();
-  for (const auto& buffer : loss_buffers()) buffers.push_back(buffer);
+  for (const auto& buffer : loss_buffers_.all()) buffers.push_back(buffer);
   if (config_.adapter.empty()) return buffers;
   for (const auto& frozen : model().frozen()) {
     std::erase_if(buffers, [&](const auto& item) { return item.second.is_same(frozen.second); });
   }
   return buffers;
+}
+
+at::Tensor TrainStep::buffer_bytes() const {
+  return BufferSnapshot(find_changing_buffers(), device_).bytes();
 }
 
 std::int64_t TrainStep::peak_memory() const {
@@ -103,13 +109,11 @@ checkpoint::StateDict TrainStep::shard() const {
 
 void TrainStep::restore(const TrainingState& saved) {
   optimizer_.restore(saved.shards, saved.step);
-  const auto load = [&](const nn::NamedTensors& buffers, const char* prefix) {
-    checkpoint::load_buffers(buffers, checkpoint::below_prefix(saved.shards.front(), prefix),
-                             config_.output / "checkpoints" / checkpoint_name(saved.step));
-  };
-  load(model().stored_buffers(), kBufferPrefix);
-  // A run may resume without a loss that it had, and so without that loss's buffers.
-  if (const auto buffers = loss_buffers(); !buffers.empty()) load(buffers, kLossBufferPrefix);
+  const std::string folder = config_.output / "checkpoints" / checkpoint_name(saved.step);
+  const checkpoint::StateDict& shard = saved.shards.front();
+  checkpoint::load_buffers(model().stored_buffers(), checkpoint::below_prefix(shard, kBufferPrefix),
+                           folder);
+  loss_buffers_.restore(checkpoint::below_prefix(shard, kLossBufferPrefix), folder);
 }
 
 void TrainStep::use_result_weights() {
@@ -136,7 +140,9 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
   std::exception_ptr failure;
   model().set_training_mode(true);
   for (std::int64_t i = 0; i < count; ++i) {
-    gradients_.begin(i == 0, i + 1 == count);
+    // Reentrant gradient checkpointing in a custom loss delivers a parameter's gradient in parts,
+    // so no bucket is known to be complete before the backward pass ends.
+    gradients_.begin(i == 0, i + 1 == count && objective_.custom_terms().empty());
     std::vector<data::TrainingSample> samples(config_.micro_batch);
     try {
       for (data::TrainingSample& sample : samples) sample = loader_->next();
@@ -173,11 +179,11 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   composition_.add_step(updates_model, objective_.take_custom_names());
   if (!updates_model) gradient.slice(0, 0, element_count(model().trained())).zero_();
   values.merge(part_gradients_.norms(gradient));
-  const StepReport update = optimizer_.step(gradient);
+  const StepReport update = optimizer_.step(gradient, unused_parameters());
   if (!update.skipped) buffers.broadcast(*comm_);
 
   StepResult result = reduce_over_ranks(values, loader_->waited() - waited_before);
-  if (updates_model) objective_.end_model_step();
+  if (updates_model) objective_.end_model_step(steps_done);
   LogRow& row = result.row;
   for (const std::string& part : part_gradients_.silent(updates_model ? row : LogRow())) {
     if (comm_->rank() != 0) continue;
@@ -204,6 +210,21 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   return result;
 }
 
+std::set<std::size_t> TrainStep::unused_parameters() const {
+  const std::size_t first = model().trained().size();
+  if (objective_.custom_terms().empty() || first == parameters_.size()) return {};
+  std::string used;
+  for (std::size_t i = first; i < parameters_.size(); ++i)
+    used += gradients_.has_any(i) ? '1' : '0';
+  const std::vector<std::string> of_ranks = comm_->all_gather_text(used);
+  std::set<std::size_t> unused;
+  for (std::size_t i = 0; i < used.size(); ++i) {
+    const auto uses = [i](const std::string& of_rank) { return of_rank[i] == '1'; };
+    if (std::ranges::none_of(of_ranks, uses)) unused.insert(first + i);
+  }
+  return unused;
+}
+
 // Combines the logged values, signals and save requests of all ranks. They are packed into one
 // tensor, so that this takes only one all-reduce and one copy to the host.
 StepResult TrainStep::reduce_over_ranks(const DeviceValues& values, double waited) const {
@@ -211,7 +232,10 @@ StepResult TrainStep::reduce_over_ranks(const DeviceValues& values, double waite
                                       static_cast<double>(pending_signal() == SIGINT),
                                       static_cast<double>(take_save_request())};
   std::vector<at::Tensor> all;
-  for (const auto& item : values) all.push_back(item.second.to(at::kDouble).reshape({-1}));
+  for (const auto& item : values) {
+    // A custom loss may return a scalar on the CPU.
+    all.push_back(item.second.to(device_, at::kDouble, /*non_blocking=*/true).reshape({-1}));
+  }
   all.push_back(at::tensor(events, at::kDouble).to(device_, /*non_blocking=*/true));
   at::Tensor sums = at::cat(all);
   comm_->all_reduce_sum(sums);

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <set>
+
 #include "data/sample_loader.h"
 #include "train/distributed/gradient_buckets.h"
 #include "train/loop/buffer_snapshot.h"
 #include "train/loop/composition_check.h"
+#include "train/loop/loss_buffers.h"
 #include "train/loop/objective.h"
 #include "train/run/training_log.h"
 
@@ -37,7 +40,10 @@ class TrainStep {
   c10::Device device() const { return device_; }
   AdamW& optimizer() { return optimizer_; }
   CompositionCheck& composition() { return composition_; }
-  nn::NamedTensors loss_buffers() const { return objective_.loss_buffers(); }
+  /// The losses' buffers that are to be saved.
+  nn::NamedTensors loss_buffers() const { return loss_buffers_.to_save(); }
+  /// A copy of the buffers that a step can change; undefined if there are none.
+  at::Tensor buffer_bytes() const;
   ResultCheck& result_check() { return objective_.result_check(); }
   /// The peak memory of the device so far, or on the CPU that of the process, in bytes.
   std::int64_t peak_memory() const;
@@ -82,6 +88,8 @@ class TrainStep {
   /// Runs the forward and backward passes of all micro-batches in training mode. Afterwards the
   /// model is back in evaluation mode, and all buffers have their earlier values.
   Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
+  /// Returns the indices of the losses' parameters that got no gradient in this step, on any rank.
+  std::set<std::size_t> unused_parameters() const;
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 
   const TrainConfig& config_;
@@ -92,6 +100,7 @@ class TrainStep {
   std::optional<TrainingPlan> early_plan_;
   Objective objective_;
   AdamW::Parameters parameters_ = objective_.parameters();
+  LossBuffers loss_buffers_{objective_.custom_terms()};
   nn::NamedTensors changing_buffers_ = find_changing_buffers();
   AdamW optimizer_ = make_optimizer();
   GradientBuckets gradients_{parameters_, comm_};

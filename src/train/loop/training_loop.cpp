@@ -6,6 +6,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "oasis/core/log.h"
+#include "train/loop/step_values.h"
 #include "train/loop/write_model.h"
 #include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
@@ -37,27 +38,35 @@ TrainingResult Trainer::Loop::run() try {
     reporter_.add_step(step, outcome);
     checkpointer_.judge(step, outcome.finite, outcome.gain_db);
 
-    last = callback_stops(outcome.row) || step == config_.steps;
-    while (last && !checkpointer_.may_save()) {
-      checkpointer_.judge(step, training_.has_finite_gradient(step), std::nullopt);
-    }
     int signal = outcome.signal;
-    const bool is_scored = last || validator_.is_due(step);
-    if (signal == 0 && is_scored) {
+    const auto save_if_due = [&] {
+      const bool ends = last || signal != 0;
+      if (has_unsaved_steps_ && checkpointer_.is_due(step, ends || outcome.save_requested)) {
+        save(/*is_last=*/ends);
+      }
+    };
+    const auto score = [&] {
+      if (signal != 0) return;
       signal = validator_.validate(training_, reporter_, step, checkpointer_.may_save());
+      if (signal != 0 || !validator_.has_test_sets()) return;
+      save_if_due();  // Evaluating the test sets takes long.
+      signal = evaluate();
+    };
+    last = step == config_.steps;
+    if (last) await_finite_gradient();
+    const bool is_scored = validator_.is_due(step);
+    if (is_scored) score();
+    if (callback_stops(outcome.row) && !last) {
+      last = true;
+      await_finite_gradient();
+      if (!is_scored) score();
     }
+    save_if_due();
+
     if (outcome.row.contains("loss")) last_loss = outcome.row.at("loss");
     if (!last_loss) last_loss = logged_loss(config_, step);
     result = {.step = step, .skipped = state_.skipped, .last_loss = *last_loss};
-    // Evaluating the test sets takes long, so save any checkpoint that is due before it.
-    bool saves = checkpointer_.is_due(step, last || outcome.save_requested || signal != 0);
-    if (saves) save(/*is_last=*/last || signal != 0);
-    if (signal == 0 && is_scored) signal = evaluate();
-    if (!saves && checkpointer_.is_due(step, signal != 0)) {
-      saves = true;
-      save(/*is_last=*/signal != 0);
-    }
-    if (saves) {
+    if (!has_unsaved_steps_) {
       result.signal = signal;
       const bool ends_here = last && signal == 0;
       if (has_moved_model_ && !ends_here) training_.result_check().after_save(training_.model());
@@ -157,11 +166,8 @@ void Trainer::Loop::record_scores() {
 }
 
 StepResult Trainer::Loop::take_step() {
-  // Choose how many micro-batches to decode for measuring the PSNR gain over bicubic: all if a
-  // user's callback reports it, one if the divergence check needs it, and otherwise none.
-  const bool reports_gain = on_step_ && config_.needs.frames;
-  const bool needs_gain = checkpointer_.needs_gain(state_.step + 1);
-  const std::int64_t decoded = reports_gain ? config_.global_batch : needs_gain ? 1 : 0;
+  // The divergence check needs the PSNR gain over bicubic of only one micro-batch.
+  const std::int64_t decoded = checkpointer_.needs_gain(state_.step + 1) ? 1 : 0;
   StepResult outcome = training_.run(state_.step, decoded);
   ++state_.step;
   has_unsaved_steps_ = has_stepped_ = true;
@@ -171,12 +177,27 @@ StepResult Trainer::Loop::take_step() {
   return outcome;
 }
 
-bool Trainer::Loop::callback_stops(const LogRow& row) {
+void Trainer::Loop::await_finite_gradient() {
+  while (!checkpointer_.may_save()) {
+    checkpointer_.judge(state_.step, training_.has_finite_gradient(state_.step), std::nullopt);
+  }
+}
+
+bool Trainer::Loop::callback_stops(LogRow row) {
   if (!on_step_) return false;
+  if (validator_.is_due(state_.step)) row.merge(broadcast_row(reporter_.scores(), *comm_));
+  const auto on_any_rank = [this](bool holds) {
+    return std::ranges::count(comm_->all_gather(holds ? 1 : 0), 1) > 0;
+  };
+  const at::Tensor saved_buffers = has_unsaved_steps_ ? at::Tensor() : training_.buffer_bytes();
   StepInfo info{state_.step, comm_->rank(), row, training_.model()};
   const at::NoGradGuard no_grad;
   on_step_(info);
-  return std::ranges::count(comm_->all_gather(info.stop ? 1 : 0), 1) > 0;
+  // A checkpoint that was saved before an evaluation lacks the callback's changes to any buffers.
+  if (saved_buffers.defined()) {
+    has_unsaved_steps_ = on_any_rank(!saved_buffers.equal(training_.buffer_bytes()));
+  }
+  return on_any_rank(info.stop);
 }
 
 bool Trainer::Loop::keeps_result() {

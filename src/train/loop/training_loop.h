@@ -41,8 +41,12 @@ class Trainer::Loop {
   /// Adds the latest scores to this step's checkpoint, if it has one.
   void record_scores();
   StepResult take_step();
-  /// Runs the user's callback, and returns whether it asked to stop on any rank.
-  bool callback_stops(const LogRow& row);
+  /// A run may end only with weights that give a finite gradient. If the last step had none, this
+  /// tries further batches until one has, or throws `oasis::Error` because the run has diverged.
+  void await_finite_gradient();
+  /// Runs the user's callback with the step's `row` and scores, and returns whether it asked to
+  /// stop on any rank.
+  bool callback_stops(LogRow row);
   /// Whether `model/` can stay as it is: no step was trained, and the folder already holds the
   /// intact model of the current step.
   bool keeps_result();

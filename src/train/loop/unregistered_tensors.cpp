@@ -7,14 +7,16 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
+#include <typeinfo>
 #include <vector>
 
 #include "oasis/core/log.h"
 
 namespace oasis::train {
 
-std::vector<at::Tensor> graph_leaves(const std::vector<at::Tensor>& outputs) {
-  std::vector<at::Tensor> leaves;
+GraphEnds graph_ends(const std::vector<at::Tensor>& outputs) {
+  GraphEnds ends;
   torch::autograd::edge_list open;
   for (const at::Tensor& output : outputs) {
     if (output.defined()) open.push_back(torch::autograd::impl::gradient_edge(output));
@@ -25,10 +27,16 @@ std::vector<at::Tensor> graph_leaves(const std::vector<at::Tensor>& outputs) {
     open.pop_back();
     if (!node || !seen.insert(node.get()).second) continue;
     const auto* leaf = dynamic_cast<const torch::autograd::AccumulateGrad*>(node.get());
-    if (leaf != nullptr) leaves.push_back(leaf->variable);
+    if (leaf != nullptr) ends.leaves.push_back(leaf->variable);
+    // One of these classes is a template, and the other is not part of LibTorch.
+    const torch::autograd::Node& function = *node;
+    const std::string_view type = typeid(function).name();
+    for (const char* custom : {"CppNode", "PyNode"}) {
+      if (type.find(custom) != std::string_view::npos) ends.may_hide_leaves = true;
+    }
     open.insert(open.end(), node->next_edges().begin(), node->next_edges().end());
   }
-  return leaves;
+  return ends;
 }
 
 std::string count_by_shape(const std::vector<at::Tensor>& tensors) {
@@ -49,7 +57,7 @@ void warn_of_unregistered_tensors(const TrainableModel::Output& output, const Tr
     for (const auto& item : *group) known.insert(item.second.unsafeGetTensorImpl());
   }
   std::vector<at::Tensor> unknown;
-  for (const at::Tensor& leaf : graph_leaves({output.latent, output.video})) {
+  for (const at::Tensor& leaf : graph_ends({output.latent, output.video}).leaves) {
     if (known.insert(leaf.unsafeGetTensorImpl()).second) unknown.push_back(leaf);
   }
   if (unknown.empty()) return;

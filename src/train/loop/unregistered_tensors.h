@@ -7,8 +7,15 @@
 
 namespace oasis::train {
 
-/// Returns the leaf tensors of the autograd graph that a backward pass from `outputs` would reach.
-std::vector<at::Tensor> graph_leaves(const std::vector<at::Tensor>& outputs);
+/// What a backward pass would reach.
+struct GraphEnds {
+  std::vector<at::Tensor> leaves;
+  /// Whether the graph has a custom autograd function. Such a function can reach further leaves, as
+  /// reentrant gradient checkpointing does.
+  bool may_hide_leaves = false;
+};
+
+GraphEnds graph_ends(const std::vector<at::Tensor>& outputs);
 
 /// Returns a text such as "2 of shape [4], 1 of shape [4, 8]".
 std::string count_by_shape(const std::vector<at::Tensor>& tensors);

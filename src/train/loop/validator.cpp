@@ -147,7 +147,7 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
     for (const auto& [key, value] : score.values) {
       if (!is_repeat || !history.latest->values.contains(key)) row["evaluation/" + key] = value;
     }
-    reporter.add_evaluation(score.step, row);
+    reporter.add_scores(score.step, row);
     if (history.latest && !history.latest->set.matches(score.set)) {
       log::info(
           "step {}: the clips of {} or their settings have changed, so its earlier scores are not "

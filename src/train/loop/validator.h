@@ -59,6 +59,7 @@ class Validator {
   std::int64_t plan_evaluation(TrainStep& training);
   /// The number of frames that one evaluation upscales, or 0 if there are no test sets.
   std::int64_t evaluated_frames() const { return test_sets_ ? test_sets_->frames() : 0; }
+  bool has_test_sets() const { return test_sets_ != nullptr; }
   /// Whether a test set has no score for `step`.
   bool lacks_evaluation(std::int64_t step) const;
   /// Evaluates the test sets that have no score for `step`. Returns the number of a signal that any

@@ -18,11 +18,10 @@ namespace oasis::train {
 /// A micro-batch on the device, and everything else that changes from one pass to the next.
 struct MicroBatch {
   at::Tensor lq = {}, hq = {};
-  Shifts shifts = {};         ///< of the crops that LPIPS and the discriminator see
+  Shifts shifts = {};  ///< of the crops that LPIPS and the discriminator see
   std::vector<PhiloxCounter> lpips_draws = {}, model_draws = {};  ///< random words for each sample
   std::int64_t step = 0;                                          ///< see `LossInputs`
   bool updates_model = true;                                      ///< see `LossInputs`
-  bool critic_only = false;  ///< the only built-in loss is then the discriminator's
   std::vector<double> condition_draws = {};  ///< a uniform number in [0, 1) for each sample
   std::uint64_t seed =
       0;  ///< for the default generator, so that a resumed run draws the same noise

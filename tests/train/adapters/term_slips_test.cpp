@@ -68,13 +68,25 @@ TEST_F(TermSlips, OnlyTermsThatCannotLearnGetAWarning) {
   };
   const std::string log =
       log_with("run",
-               {make_loss_term("detached", 1, detached), make_loss_term("logged", 0, detached),
-                make_loss_term("head", 1, times(head)), make_loss_term("frozen", 1, times(frozen)),
+               {make_loss_term("logged", 0, detached), make_loss_term("head", 1, times(head)),
+                make_loss_term("frozen", 1, times(frozen)),
                 std::make_shared<ToyCritic>("critic", critic, gradient_penalty)},
                {"optimizer.critic_updates=2", "train.steps=4"});
-  EXPECT_THAT(log, HasSubstr("loss term 'detached' has a weight, but no gradient"));
   EXPECT_THAT(log, ::testing::ContainsRegex("loss term 'head' uses .*\\(1 of shape \\[2, 3\\]\\)"));
-  EXPECT_EQ(log.find("loss term", log.find("loss term") + 1), log.rfind("loss term")) << log;
+  EXPECT_EQ(log.find("loss term"), log.rfind("loss term")) << log;
+}
+
+TEST_F(TermSlips, AValueWithoutAGradientEndsOnlyANewRun) {
+  const auto from_step = [](std::int64_t first) {
+    return make_loss_term("detached", 1, [first](const LossInputs& in) {
+      return in.step < first ? at::zeros({}) : in.video.detach().mean();
+    });
+  };
+  const std::string message = "loss term 'detached' is not zero, but has no gradient";
+  EXPECT_THAT(log_with("run", {from_step(1)}), ::testing::Not(HasSubstr(message)));
+  EXPECT_THAT(log_with("run", {from_step(1)}, {"train.steps=3"}), HasSubstr(message));
+  extensions_.losses = [&](c10::Device) { return LossTerms{from_step(0)}; };
+  EXPECT_THAT(error_of_training("new", {}), HasSubstr(message));
 }
 
 }  // namespace

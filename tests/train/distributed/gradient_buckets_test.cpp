@@ -7,8 +7,10 @@
 #include <thread>
 #include <torch/csrc/distributed/c10d/HashStore.hpp>
 
+#include "../loop/on_ranks.h"
 #include "../rank_threads.h"
 #include "nn/recompute.h"
+#include "oasis/core/error.h"
 
 namespace oasis::train {
 namespace {
@@ -90,6 +92,17 @@ TEST(GradientBuckets, AverageOverRanksInAnyBucketSize) {
       EXPECT_TRUE(at::equal(found, means[0])) << bytes;
     }
   }
+}
+
+TEST(GradientBuckets, RefuseAGradientForABucketThatWasSent) {
+  testing::on_ranks(2, [](const std::shared_ptr<Comm>& comm) {
+    const AdamW::Parameters p = parameters();
+    GradientBuckets buckets(p, comm, 1);
+    buckets.begin(true, true);
+    loss(p, 1.0).backward();
+    EXPECT_THROW(loss(p, 1.0).backward(), Error);
+    return buckets.finish();
+  });
 }
 
 }  // namespace

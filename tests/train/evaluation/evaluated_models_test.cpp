@@ -170,17 +170,38 @@ TEST_F(EvaluatedModels, ADueCheckpointIsSavedFirst) {
   bool was_saved = false;
   extensions_.on_step = [&](StepInfo& info) {
     latest_->on_evaluation = [&, step = info.step] {
-      if (step == 2) was_saved = exists(folder_ / step_2_);
+      if (step == 1) was_saved = exists(folder_ / step_2_);
     };
   };
   train_custom({"train.save_every=2"});
   EXPECT_TRUE(was_saved);
 }
 
+TEST_F(EvaluatedModels, ThatCheckpointGetsTheBuffersThatTheCallbackChanges) {
+  extensions_.on_step = [this](StepInfo& info) { latest_->calls.fill_(100 * info.step); };
+  train_custom({"train.save_every=2"});
+  const auto shard = read_checkpoint(folder_ / step_2_).shards.front();
+  EXPECT_EQ(shard.at(std::string(kBufferPrefix) + "calls").item<double>(), 200);
+}
+
+TEST_F(EvaluatedModels, TheCallbackCanStopOnAScore) {
+  const std::string name = "evaluation/set/psnr_rgb";
+  double score = 0;
+  extensions_.on_step = [&](StepInfo& info) {
+    info.stop = info.values.contains(name);
+    if (info.stop) score = info.values.at(name);
+  };
+  train_custom({"train.validate_every=2"});
+  EXPECT_THAT(scored(), ::testing::ElementsAre(0, 2));
+  EXPECT_NEAR(score, read_curves(folder_ / "run").at(name).back().second, 1e-6);
+  EXPECT_EQ(step_of_model(folder_ / "run/model"), 2);
+  EXPECT_TRUE(exists(folder_ / step_2_));
+}
+
 TEST_F(EvaluatedModels, AClipThatIsGoneOrChangedCostsTheScoreButNotBest) {
   extensions_.on_step = [this](StepInfo& info) {
-    if (info.step == 2) rename(folder_ / "set/GT/b.mkv", folder_ / "moved.mkv");
-    if (info.step == 3) copy(folder_ / "set/GT/a.mkv", folder_ / "set/GT/b.mkv");
+    if (info.step == 1) rename(folder_ / "set/GT/b.mkv", folder_ / "moved.mkv");
+    if (info.step == 2) copy(folder_ / "set/GT/a.mkv", folder_ / "set/GT/b.mkv");
   };
   EXPECT_THAT(train_custom(),
               ::testing::ContainsRegex("warning: step 2: set gets no score: [^\n]*GT/b.mkv"));
@@ -192,7 +213,7 @@ TEST_F(EvaluatedModels, AClipThatIsGoneOrChangedCostsTheScoreButNotBest) {
 TEST_F(EvaluatedModels, RunningOutOfMemoryCostsTheScoreAndKeepsTheTiles) {
   bool fails = false;
   extensions_.on_step = [&](StepInfo& info) {
-    fails = info.step == 2;
+    fails = info.step == 1;
     latest_->on_evaluation = [&] {
       if (std::exchange(fails, false)) throw std::bad_alloc();
     };
@@ -213,7 +234,7 @@ TEST_F(EvaluatedModels, OneSetsFailureLeavesTheOtherSetsScoreAndBest) {
   };
   EXPECT_THAT(
       train_custom({fmt::format("evaluation.datasets=[{0}/first, {0}/set]", folder_.string())}),
-      ::testing::ContainsRegex("step 1: first gets no score: [^\n]*too large"));
+      ::testing::ContainsRegex("step 2: first gets no score: [^\n]*too large"));
   EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2, 3));
   EXPECT_TRUE(exists(folder_ / "run/best"));
 }
@@ -222,7 +243,7 @@ TEST_F(EvaluatedModels, AFullDiskCostsTheScore) {
   std::optional<FileSizeLimit> limit;
   extensions_.on_step = [&](StepInfo& info) {
     limit.reset();
-    if (info.step == 2) limit.emplace(4096);
+    if (info.step == 1) limit.emplace(4096);
   };
   train_custom();
   EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 3));

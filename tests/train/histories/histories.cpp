@@ -167,6 +167,7 @@ class History {
   }
 
   ValidationResult validate(std::int64_t step) {
+    after_step(step);  // `on_step` follows the validation.
     work_step();
     EXPECT_EQ(work_steps(), 0) << "validation counts as training progress";
     if (step >= fatal_step_ && (fate_ == kStoppedValidating || fate_ == kLosesClips)) {
@@ -195,6 +196,7 @@ class History {
   }
 
   void after_step(std::int64_t step) {
+    if (step == step_) return;
     EXPECT_EQ(step, step_ + 1) << "a run resumes from its newest checkpoint";
     if (step_ > 0 && step_ % config_.validate_every == 0 && !is_dead_) {
       EXPECT_TRUE(scored_.contains(step_)) << "step " << step_ << " was not validated";

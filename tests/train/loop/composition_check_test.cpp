@@ -59,5 +59,17 @@ TEST_F(ResumedExtensions, OtherExtensionsAndLossValuesGiveAWarning) {
               HasSubstr("[losses, model, samples] and are now [losses, model, on_step, samples]"));
 }
 
+TEST_F(ResumedExtensions, ARunWithoutAnyOfItsLossesTakesNoStep) {
+  resume_until(1, with_terms({plain("a")}));
+  Extensions without = with_terms({});
+  const auto error_of_resume = [&](const char* steps) {
+    return test::error_of([&] { open_run(without, {"loss.pixel=mse", steps}).resume(); });
+  };
+  EXPECT_THAT(error_of_resume("train.steps=2"), ::testing::HasSubstr("and now has none"));
+  without.losses = {};
+  EXPECT_THAT(error_of_resume("train.steps=2"), ::testing::HasSubstr("and now has none"));
+  EXPECT_EQ(error_of_resume("train.steps=1"), "");
+}
+
 }  // namespace
 }  // namespace oasis::train::testing

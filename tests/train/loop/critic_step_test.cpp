@@ -56,12 +56,12 @@ class CriticSteps : public ToyRun {
                                 "loss.warp=0.1", "loss.flow=dis"};
 };
 
-TEST_F(CriticSteps, SkipTheModelsLossesUnlessACallbackReadsThemAndGiveTheSameWeights) {
+TEST_F(CriticSteps, SkipTheModelsLossesWithOrWithoutACallback) {
   open_oasis("plain", {}, patch_gan_).run();
   open_oasis("watched", {.on_step = [](StepInfo&) {}}, patch_gan_).run();
   EXPECT_THAT(losses_of_step("plain", 2), ElementsAre("loss/discriminator"));
   EXPECT_EQ(losses_of_step("plain", 3).size(), 7U);
-  EXPECT_EQ(losses_of_step("watched", 2), losses_of_step("plain", 3));
+  EXPECT_EQ(read_file("watched/log.csv"), read_file("plain/log.csv"));
   for (const std::string file : {"/model/dit.safetensors", "/critic.safetensors"}) {
     EXPECT_FALSE(read_file("plain" + file).empty());
     EXPECT_TRUE(read_file("plain" + file) == read_file("watched" + file)) << file;
@@ -99,15 +99,6 @@ TEST_F(CriticSteps, ARunWithoutAnUpdateOfTheModelIsWarnedOf) {
     const std::string said = ::testing::internal::GetCapturedStderr();
     EXPECT_EQ(said.find("its first update is in step 3") != std::string::npos, steps == 2) << said;
   }
-}
-
-TEST_F(CriticSteps, ACallbackThatDeclinesFramesDoesNotTurnTheDecoderOn) {
-  Extensions extensions = latent_critic({.frames = false});
-  std::vector<bool> has_gain;
-  extensions.on_step = [&](StepInfo& info) { has_gain.push_back(info.values.contains("gain_db")); };
-  open_oasis("run", extensions, {"train.steps=11"}).run();
-  EXPECT_TRUE(has_gain.front());  // The health check measures the first ten steps.
-  EXPECT_FALSE(has_gain.back());
 }
 
 TEST_F(CriticSteps, TheTargetLatentCanBeRequestedAndItsAbsenceIsNamed) {

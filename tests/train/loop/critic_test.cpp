@@ -84,6 +84,26 @@ TEST_F(Critic, TwelveStepsMatchTwoPlainOptimizers) {
   }
 }
 
+TEST_F(Critic, AParameterIsSkippedOnlyIfNoRankUsesIt) {
+  config_.optimizer.critic->updates = 1;
+  config_.optimizer.rate.shape = RateShape::constant;
+  config_.optimizer.weight_decay = 0;
+  const at::Tensor start = toy_weight(2, 7).detach();
+  const at::Tensor trained = on_ranks(2, [this](const std::shared_ptr<Comm>& comm) {
+    const auto loss = [rank = comm->rank()](const LossInputs& in, const at::Tensor& weight) {
+      return in.step == 2 && rank == 1 ? in.latent.sum() + weight.sum() : in.latent.sum();
+    };
+    const at::Tensor weight = toy_weight(2, 7);
+    TrainStep training(config_, std::make_shared<WavesSource>(), c10::kCPU, comm,
+                       with_terms({std::make_shared<ToyCritic>("critic", weight, loss)}));
+    training.start_loader(0);
+    for (int step = 0; step < 4; ++step) training.run(step, 0);
+    return weight.detach();
+  });
+  // Adam's first update has the size of the learning rate.
+  EXPECT_TRUE(at::allclose(trained, start - 0.05, 0, 1e-6));
+}
+
 TEST_F(Critic, ADryRunReportsOneNonFiniteGradient) {
   EXPECT_TRUE(open_run(with_critic()).dry_run().finite);
   EXPECT_FALSE(open_run(with_critic(2, 2)).dry_run().finite);

@@ -153,7 +153,9 @@ TEST_F(ExtensionsTest, OasisIsRoutedAndTrainedOnOwnSamplesWithAnAddedTerm) {
   about.trained = true;  // routing refuses a random projector
   model::write_model_description(folder_ / "start", about);
   std::map<std::string, double> row;
-  const auto input_mean = [](const LossInputs& in) { return in.lq.square().mean(); };
+  const auto input_mean = [](const LossInputs& in) {
+    return in.lq.square().mean() + 0 * in.video.mean();
+  };
   const Extensions extensions{
       .losses = [&](c10::Device) { return LossTerms{make_loss_term("input", 3, input_mean)}; },
       .samples = std::make_shared<UnnumberedWaves>(),

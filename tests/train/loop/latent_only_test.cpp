@@ -96,17 +96,12 @@ TEST_F(LatentOnly, TheGainIsMeasuredAfterAStartOrCheckpointAndInEvery25thStep) {
   EXPECT_THAT(steps, ::testing::UnorderedElementsAreArray(expected));
 }
 
-TEST_F(LatentOnly, ACallbackGetsTheGainOfTheWholeBatchInEveryStep) {
-  TrainConfig run = config("decoded", 12);
-  run.global_batch = 2;
-  train(run, with_decoder());
-  run.output = folder_ / "latent";
-  const Curve expected = gains("decoded");
-  std::size_t calls = 0;
-  train(run, {.on_step = [&](StepInfo& info) {
-          EXPECT_NEAR(info.values.at("gain_db"), expected.at(calls++).second, 1e-3);
-        }});
-  EXPECT_EQ(calls, 12U);
+TEST_F(LatentOnly, ACallbackDoesNotTurnTheDecoderOn) {
+  std::vector<bool> has_gain;
+  train(config("run", 11),
+        {.on_step = [&](StepInfo& info) { has_gain.push_back(info.values.contains("gain_db")); }});
+  EXPECT_TRUE(has_gain.front());  // The health check measures the first ten steps.
+  EXPECT_FALSE(has_gain.back());
 }
 
 TEST_F(LatentOnly, ACollapsedCheckpointIsNeverApproved) {
