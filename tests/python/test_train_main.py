@@ -94,6 +94,31 @@ def test_ranks_share_the_modules_of_rank_0_and_an_exception_ends_them_all() -> N
     assert first == second
 
 
+STALLED = """
+import os, signal, oasis_vsr as ov
+
+def losses(settings):
+    os.write(1, b"loading\\n")
+    while True:
+        signal.pause()
+
+ov.train_main(losses=losses)
+"""
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_ends_ranks_that_are_still_creating_their_losses(number: signal.Signals) -> None:
+    Path("train.py").write_text(STALLED)
+    with subprocess.Popen(command("train.py", "--processes", "2"), stdout=subprocess.PIPE) as launcher:
+        try:
+            assert launcher.stdout is not None
+            assert [launcher.stdout.readline() for _ in range(2)] == [b"loading\n"] * 2
+            launcher.send_signal(number)
+            assert launcher.wait(timeout=100) == 128 + number
+        finally:
+            launcher.kill()
+
+
 PLANNED = """
 import sys, torch, oasis_vsr as ov
 

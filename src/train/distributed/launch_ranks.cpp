@@ -47,6 +47,18 @@ sigset_t launcher_signals() {
   return signals;
 }
 
+/// Lets SIGINT and SIGTERM end a new rank until it installs its handlers. It has nothing to save
+/// before then, and may spend long in a user's code. The launcher's other signals stay blocked.
+void end_rank_on_interrupt() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGINT, SIGTERM}) {
+    std::signal(signal, SIG_DFL);
+    sigaddset(&signals, signal);
+  }
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+}
+
 /// The store in which the ranks meet, on a free port that only this machine reaches.
 c10::intrusive_ptr<c10d::TCPStore> open_store() {
   const int file = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -122,6 +134,7 @@ class Launch {
       if (child == 0) {
         ::setpgid(0, 0);  // Ctrl-C comes to the launcher only, which hands it on
         ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+        end_rank_on_interrupt();
         if (::getppid() == parent) ::execv("/proc/self/exe", argv_);
         ::_exit(127);
       }

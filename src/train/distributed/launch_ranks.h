@@ -17,8 +17,8 @@ int launch_ranks(int count, char** argv);
 /// Whether `launch_ranks` has started this process.
 bool is_launched_rank();
 
-/// Signals reach a launched rank from here on; those that came before are not lost. Called once
-/// their handlers are installed.
+/// Lets SIGHUP and SIGUSR1 reach a launched rank, including any that came before. Call it once
+/// their handlers are installed. SIGINT and SIGTERM are never held back.
 void accept_launcher_signals();
 
 }  // namespace oasis::train
