@@ -1,13 +1,33 @@
 #include "arguments.h"
 
 #include <ATen/ATen.h>
+#include <fmt/format.h>
 
+#include <cstdint>
 #include <mutex>
 
 #include "core/cuda_runtime.h"
 #include "oasis/core/log.h"
 
 namespace oasis::python {
+namespace {
+
+void check_range(const char* name, const at::Tensor& clip) {
+  const auto count = [](const at::Tensor& mask) {
+    return at::count_nonzero(mask).item<std::int64_t>();
+  };
+  std::int64_t below = 0, above = 0;
+  for (const at::Tensor& frame : clip.detach().unbind()) {  // A mask of the whole clip is large.
+    below += count(frame < -0.25);
+    above += count(frame > 1.25);
+  }
+  TORCH_CHECK_VALUE(10 * (below + above) < clip.numel(), name, " must be in [0, 1], but ",
+                    100 * (below + above) / clip.numel(), "% of its values are far outside: for ",
+                    below > above ? fmt::format("values in [-1, 1], pass ({} + 1) / 2", name)
+                                  : fmt::format("values in [0, 255], pass {} / 255", name));
+}
+
+}  // namespace
 
 void check_device(const char* name, c10::Device device) {
   TORCH_CHECK_VALUE(device.is_cpu() || device.is_cuda(), name, " must be on the CPU or a CUDA GPU",
@@ -29,6 +49,11 @@ void check_clip(const char* name, const at::Tensor& clip) {
   TORCH_CHECK_TYPE(clip.is_floating_point() || clip.scalar_type() == at::kByte, name,
                    " must be uint8 or floating point, not ", clip.scalar_type());
   check_device(name, clip.device());
+  if (clip.is_floating_point()) check_range(name, clip);
+}
+
+bool has_nan(const at::Tensor& clip) {
+  return clip.is_floating_point() && clip.isnan().any().item<bool>();
 }
 
 at::Tensor unit_range_on_cpu(const at::Tensor& frames) {

@@ -39,6 +39,7 @@ at::Tensor degrade_clip(const at::Tensor& hq, const std::string& name, std::int6
                     "hq must have a height and width that are multiples of ", scale, ", but has ",
                     hq.sizes());
   const at::Tensor clip = unit_range_on_cpu(hq).transpose(0, 1) * 2.0 - 1.0;
+  TORCH_CHECK_VALUE(!has_nan(clip), "hq contains NaN");
   const degrade::SampleKey key{static_cast<std::uint64_t>(seed)};
   const at::Tensor lq = with_python_errors([&] { return pipeline.apply(clip, key).lq; });
   return converted_like(((lq.transpose(0, 1) + 1.0) * 127.5).round() / 255.0, hq);

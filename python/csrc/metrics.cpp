@@ -6,6 +6,7 @@
 #include <torch/custom_class.h>
 #include <torch/library.h>
 
+#include <cmath>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 #include "core/full_float32.h"
 #include "core/interrupt.h"
 #include "eval/metric.h"
+#include "wording.h"
 
 namespace oasis::python {
 namespace {
@@ -41,7 +43,8 @@ class LoadedMetric : public torch::CustomClassHolder {
     std::vector<std::filesystem::path> files;
     for (const eval::WeightFile& file : metric_.files) {
       const auto found = folder.find(file);
-      TORCH_CHECK_VALUE(found.problem.empty(), "weights: ", name, ": ", found.problem);
+      TORCH_CHECK_VALUE(found.problem.empty(), "weights: ", name, ": ",
+                        in_python_terms(found.problem));
       files.push_back(found.path);
     }
     if (metric_.load) metric_.make = metric_.load(files, device);
@@ -59,10 +62,17 @@ class LoadedMetric : public torch::CustomClassHolder {
     const FullFloat32 precision(output.is_cuda());
     eval::ClipResult result;
     const auto meter = metric_.make(output.size(0));
+    // Some metrics round to 8 bits or estimate a flow, which would hide a NaN.
+    bool found_nan = false;
+    const auto read = [&found_nan](const at::Tensor& frame) {
+      const at::Tensor values = as_read(frame);
+      if (!has_nan(values)) return values;
+      found_nan = true;
+      return values.nan_to_num();
+    };
     const auto frames_at = [&](std::int64_t index) -> eval::FramePair {
       throw_if_interrupted();
-      return {index, as_read(output[index]),
-              reference ? as_read((*reference)[index]) : at::Tensor()};
+      return {index, read(output[index]), reference ? read((*reference)[index]) : at::Tensor()};
     };
     for (std::int64_t i = 0; i < output.size(0); ++i) meter->add(frames_at(i), result);
     if (meter->begin_second_pass()) {
@@ -72,7 +82,9 @@ class LoadedMetric : public torch::CustomClassHolder {
     TORCH_CHECK_VALUE(!result.scores.empty(),
                       "output: ", fmt::to_string(fmt::join(result.notes, "; ")));
     c10::Dict<std::string, double> scores;
-    for (const auto& [name, score] : result.scores) scores.insert(name, score);
+    for (const auto& [name, score] : result.scores) {
+      scores.insert(name, found_nan ? std::nan("") : score);
+    }
     return scores;
   }
 

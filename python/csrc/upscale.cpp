@@ -20,6 +20,7 @@
 #include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/default_precision.h"
 #include "oasis/core/log.h"
+#include "wording.h"
 
 namespace oasis::python {
 namespace {
@@ -95,8 +96,9 @@ class LoadedUpscaler : public torch::CustomClassHolder {
     const c10::DeviceGuard on_device(options_.device);
     const FullFloat32 precision(lq.is_cuda() && options_.precision == at::kFloat);
     const at::Tensor frames = unit_range_on_cpu(lq);
-    TORCH_CHECK_VALUE(!frames.isnan().any().item<bool>(), "lq contains NaN");
-    return converted_like(run(frames, request_of(chunk, tile)), lq);
+    TORCH_CHECK_VALUE(!has_nan(frames), "lq contains NaN");
+    return converted_like(with_python_terms([&] { return run(frames, request_of(chunk, tile)); }),
+                          lq);
   }
 
  private:

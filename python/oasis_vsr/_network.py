@@ -1,12 +1,45 @@
 """The network of an OASIS model folder as a `torch.nn.Module`."""
 
 import os
+import warnings
 from typing import Any
 
 import torch
 from torch import Tensor, nn
+from torch.utils.hooks import RemovableHandle
 
 from ._library import StrPath, call, check_tensors, tied_to
+
+
+class _HookWarning:
+    """Warns once for a whole network, since tools such as torchinfo register a hook on every submodule."""
+
+    was_given = False
+
+    def give(self) -> None:
+        if not self.was_given:
+            self.was_given = True
+            warnings.warn(
+                "forward hooks on the submodules of an OASIS network never fire, because C++ runs its layers. Call "
+                "project, restore and decode for the latents, or export the DiT to diffusers and hook that",
+                stacklevel=3,
+            )
+
+
+class Part(nn.Module):
+    """A submodule of a `Network`. It holds parameters, and is never called."""
+
+    def __init__(self, warning: _HookWarning) -> None:
+        super().__init__()
+        self._hook_warning = warning
+
+    def register_forward_hook(self, *arguments: Any, **options: Any) -> RemovableHandle:
+        self._hook_warning.give()
+        return super().register_forward_hook(*arguments, **options)
+
+    def register_forward_pre_hook(self, *arguments: Any, **options: Any) -> RemovableHandle:
+        self._hook_warning.give()
+        return super().register_forward_pre_hook(*arguments, **options)
 
 
 class Network(nn.Module):
@@ -25,6 +58,7 @@ class Network(nn.Module):
         super().__init__()
         self._native = call(torch.classes.oasis.Network, os.fspath(model), torch.device(device), dtype)
         self._shared: dict[str, Tensor] = self._native.parameters()
+        self._hook_warning = _HookWarning()
         for name, tensor in self._shared.items():
             self._share(name, tensor)
         self.requires_grad_(True)
@@ -50,8 +84,17 @@ class Network(nn.Module):
         return self._run("decode", latent=latent, lq=lq)
 
     def save(self, folder: StrPath) -> None:
-        """Writes a new model folder, which `load`, `upscale` and all programs read."""
+        """Writes a new model folder, which `load`, `upscale` and all programs read.
+
+        It raises ValueError if you have added parameters, for which a model folder has no place.
+        """
         self._check_sharing()
+        saved = set(self._shared.values())
+        if added := [name for name, parameter in self.named_parameters() if parameter not in saved]:
+            raise ValueError(
+                f"a model folder cannot hold the added parameters {', '.join(added[:3])}{', ...' * (len(added) > 3)}: "
+                "use torch.save(network.state_dict(), ...), or keep your layers in a module beside the network"
+            )
         self._native.save(os.fspath(folder))
 
     def __getstate__(self) -> dict[str, Any]:
@@ -70,7 +113,7 @@ class Network(nn.Module):
         module: nn.Module = self
         for part in path:
             if part not in module._modules:
-                module.add_module(part, nn.Module())
+                module.add_module(part, Part(self._hook_warning))
             module = module.get_submodule(part)
         tensor.__class__ = nn.Parameter  # nn.Parameter(tensor) would be a new leaf, which C++ does not compute with
         assert isinstance(tensor, nn.Parameter)

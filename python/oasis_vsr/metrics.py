@@ -51,7 +51,8 @@ class Metric:
         """All scores of a clip, under the keys of oasis-eval's JSON.
 
         Args:
-            output: The clip to score. Values outside [0, 1] are clamped.
+            output: The clip to score. Values outside [0, 1] are clamped, but a clip raises ValueError if a tenth of
+                its values lie outside [-0.25, 1.25]. If either clip contains NaN, all scores are NaN.
             reference: The ground truth, with the shape and device of `output`, if the metric takes one.
             protocol: `"plain"`, `"dove"` (that of the paper's tables), or a protocol file.
             settings: Changes to the protocol, such as `["frames.border=4"]`.

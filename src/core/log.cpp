@@ -3,8 +3,10 @@
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 
+#include <atomic>
 #include <mutex>
 
+#include "core/log_wording.h"
 #include "core/quiet_work.h"
 #include "core/terminal.h"
 
@@ -43,7 +45,11 @@ const Kind& kind_of(Level level) {
   return kinds[static_cast<std::size_t>(level)];
 }
 
+std::atomic<Reword> rewording{nullptr};
+
 }  // namespace
+
+Reword set_rewording(Reword reword) { return rewording.exchange(reword); }
 
 void set_level(Level level) { logger().set_level(kind_of(level).level); }
 
@@ -52,7 +58,9 @@ void write(Level level, const std::string& message) {
     if (level == Level::warn) quiet->warnings.push_back(message);
     level = Level::debug;
   }
-  logger().log(kind_of(level).level, "{}{}", kind_of(level).label, message);
+  const Reword reword = rewording;
+  logger().log(kind_of(level).level, "{}{}", kind_of(level).label,
+               reword != nullptr ? reword(message) : message);
 }
 
 }  // namespace oasis::log

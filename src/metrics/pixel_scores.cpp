@@ -213,7 +213,8 @@ double squared_error(const FramePlanes& a, const FramePlanes& b, bool centred) {
       total.squared += row.squared;
     }
     const double shift = centred ? total.plain * total.plain / pixels : 0.0;
-    error += std::max(0.0, total.squared - shift);  // rounding must not make it negative
+    // Rounding must not make it negative. With the arguments in this order, NaN stays NaN.
+    error += std::max(total.squared - shift, 0.0);
   }
   return error / (255.0 * 255.0 * pixels * static_cast<double>(a.count()));
 }

@@ -38,6 +38,15 @@ TEST(PsnrCentred, ByHand) {
               expected, 1e-9);
 }
 
+TEST(PsnrCentred, NanScoresNanAsInPsnr) {
+  const at::Tensor pred = noise(1).to(at::kFloat) / 255.0;
+  pred[0][1][5][5] = std::nan("");
+  for (const at::Tensor& score : {psnr(pred, noise(2), {}), psnr_centred(pred, noise(2), {})}) {
+    EXPECT_TRUE(std::isnan(score[0].item<double>()));
+    EXPECT_TRUE(std::isfinite(score[1].item<double>()));
+  }
+}
+
 TEST(PsnrCentred, NeverBelowPsnr) {
   const at::Tensor a = noise(3);
   const at::Tensor b = noise(4).to(at::kFloat) / 255.0;

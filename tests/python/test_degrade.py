@@ -49,6 +49,8 @@ def test_forked_workers_give_the_samples_of_the_main_process() -> None:
         ("hq", HQ[:0], ValueError),
         ("hq", HQ[:, :, 1:], ValueError),
         ("hq", HQ.long(), TypeError),
+        ("hq", torch.full(HQ.shape, 200.0), ValueError),
+        ("hq", torch.full(HQ.shape, torch.nan), ValueError),
         ("hq", HQ.to("meta"), ValueError),
         ("pipeline", "stage3", ValueError),
     ],

@@ -1,6 +1,7 @@
 """ov.metrics against oasis-eval."""
 
 import json
+import math
 import re
 from pathlib import Path
 from typing import Any
@@ -77,6 +78,34 @@ def test_a_wrong_argument_is_named(name: str, value: object, error: type[Excepti
     arguments: dict[str, Any] = {"output": SR, "reference": HQ, name: value}
     with pytest.raises(error, match=rf"^{name}\b"):
         ov.metrics.psnr(**arguments)
+
+
+@pytest.mark.parametrize(("clip", "advice"), [(HQ / 127.5 - 1, "({} + 1) / 2"), (HQ.float(), "{} / 255")])
+@pytest.mark.parametrize("name", ["output", "reference"])
+def test_floats_of_another_range_are_refused_with_their_conversion(name: str, clip: torch.Tensor, advice: str) -> None:
+    arguments: dict[str, Any] = {"output": SR, "reference": HQ, name: clip}
+    with pytest.raises(ValueError, match=f"^{name} .* pass {re.escape(advice.format(name))}$"):
+        ov.metrics.psnr(**arguments)
+
+
+def test_an_overshoot_is_clamped_unless_a_tenth_is_far_outside() -> None:
+    reference = torch.full((1, 3, 10, 10), 0.5)
+    output = torch.full((300,), 1.25)
+    output[:29], output[100:200] = 9, -0.25
+    assert ov.metrics.psnr(output.view_as(reference), reference) == pytest.approx(-10 * math.log10(0.25))
+    output[29] = -0.26
+    with pytest.raises(ValueError, match="10% of its values"):
+        ov.metrics.psnr(output.view_as(reference), reference)
+
+
+@pytest.mark.parametrize("protocol", ["plain", "dove"])
+def test_nan_scores_nan(protocol: str) -> None:
+    output = SR / 255
+    output[2, 1, 30, 30] = math.nan
+    for name in WITHOUT_NETWORKS:
+        scores = getattr(ov.metrics, name).scores(output, HQ, protocol=protocol, settings=SETTINGS)
+        assert all(map(math.isnan, scores.values())), name
+    assert math.isnan(ov.metrics.psnr(HQ, output, protocol=protocol))
 
 
 def test_what_cannot_be_scored_is_an_error(tmp_path: Path) -> None:

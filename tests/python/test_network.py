@@ -72,6 +72,29 @@ def test_a_replaced_parameter_is_refused() -> None:
         network(LQ)
 
 
+def test_save_refuses_parameters_that_it_would_drop() -> None:
+    network = ov.load("oasis-tiny")
+    network.dit.branch = torch.nn.Linear(1, 1)
+    with pytest.raises(ValueError, match=r"added parameters dit\.branch\.weight, dit\.branch\.bias:"):
+        network.save("saved")
+    assert not Path("saved").exists()
+    network.dit.branch = network.projector  # Another name for saved parameters loses nothing.
+    network.save("saved")
+
+
+@pytest.mark.parametrize("register", ["register_forward_hook", "register_forward_pre_hook"])
+def test_hooks_on_submodules_get_one_warning(register: str) -> None:
+    network = ov.load("oasis-tiny")
+    called: list[torch.nn.Module] = []
+    with pytest.warns(UserWarning, match="never fire") as warnings:
+        handles = [getattr(module, register)(lambda module, *_: called.append(module)) for module in network.modules()]
+    assert [warning.filename for warning in warnings] == [__file__]
+    network(LQ)
+    assert called == [network]
+    for handle in handles:
+        handle.remove()
+
+
 def test_a_vae_decoder_is_frozen_and_its_encoder_is_saved() -> None:
     run("oasis-convert", "init", "--size", "nano", "--vae", "nano")
     network = ov.load("nano")

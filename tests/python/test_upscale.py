@@ -57,6 +57,7 @@ def test_an_upscaler_serves_many_clips_in_any_mode() -> None:
         ("lq", LQ[0], ValueError),
         ("lq", LQ.int(), TypeError),
         ("lq", LQ.to("meta"), ValueError),
+        ("lq", LQ / 127.5 - 1, ValueError),
         ("lq", LQ * torch.nan, ValueError),
         ("model", "nothing", ValueError),
         ("dtype", torch.int8, TypeError),
