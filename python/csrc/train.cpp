@@ -1,8 +1,10 @@
 // The operators oasis::train and oasis::train_main, which run the trainer with Python's extensions.
 #include <ATen/Context.h>
+#include <c10/core/DeviceGuard.h>
 #include <c10/util/Exception.h>
 #include <torch/library.h>
 
+#include <array>
 #include <cmath>
 #include <cstdint>
 #include <exception>
@@ -14,65 +16,114 @@
 
 #include "callbacks.h"
 #include "cli/train/train_command.h"
+#include "core/gpu_memory.h"
 #include "core/interrupt_scope.h"
+#include "core/log_wording.h"
 #include "core/program.h"
 #include "oasis/core/error.h"
 #include "oasis/train/trainer.h"
 #include "python_run.h"
+#include "train/distributed/rank_group.h"
 #include "train/extensions.h"
+#include "train/loop/reporter.h"
+#include "train/media/rank_device.h"
 #include "train/run/missing_files.h"
+#include "train/run/output_lock.h"
 #include "train/run/training_log.h"
 #include "train/train_config.h"
+#include "wording.h"
 
 namespace oasis::python {
 namespace {
 
-/// Turns TF32 on again if a run in fp32 has turned it off for the whole process.
+/// Restores the float32 precision of convolutions and matmuls, which a run in fp32 sets to IEEE for
+/// the whole process.
 class Tf32Guard {
  public:
+  Tf32Guard() {
+    for (Setting& setting : settings_) setting.before = setting.now();
+    try {
+      matmul_ = at::globalContext().float32MatmulPrecision();
+    } catch (const c10::Error&) {
+      // The getter throws if the user has set only one backend's `fp32_precision`.
+      matmul_ = at::Float32MatmulPrecision::HIGHEST;
+    }
+  }
+  Tf32Guard(const Tf32Guard&) = delete;
+  Tf32Guard& operator=(const Tf32Guard&) = delete;
+
+  // torch keeps its older, general flags beside those of each backend, and checks that they agree.
   ~Tf32Guard() {
-    if (conv_ && !is_on(at::Float32Op::CONV)) at::globalContext().setAllowTF32CuDNN(true);
-    if (matmul_ && !is_on(at::Float32Op::MATMUL)) at::globalContext().setAllowTF32CuBLAS(true);
+    at::Context& context = at::globalContext();
+    const Setting& conv = settings_.front();
+    if (conv.before == Precision::TF32 && conv.now() != conv.before) {
+      context.setAllowTF32CuDNN(true);
+    }
+    if (matmul_ != at::Float32MatmulPrecision::HIGHEST) {
+      context.setFloat32MatmulPrecision(matmul_ == at::Float32MatmulPrecision::HIGH ? "high"
+                                                                                    : "medium");
+    }
+    for (const Setting& setting : settings_) {
+      if (setting.now() == setting.before) continue;
+      context.setFloat32Precision(setting.backend, setting.op, setting.before);
+    }
   }
 
  private:
-  static bool is_on(at::Float32Op op) {
-    return at::globalContext().float32Precision(at::Float32Backend::CUDA, op) ==
-           at::Float32Precision::TF32;
-  }
+  using Precision = at::Float32Precision;
+  struct Setting {
+    at::Float32Backend backend;
+    at::Float32Op op;
+    Precision before = Precision::NONE;
 
-  bool conv_ = is_on(at::Float32Op::CONV), matmul_ = is_on(at::Float32Op::MATMUL);
+    Precision now() const { return at::globalContext().float32Precision(backend, op); }
+  };
+
+  std::array<Setting, 3> settings_{{{at::Float32Backend::CUDA, at::Float32Op::CONV},
+                                    {at::Float32Backend::CUDA, at::Float32Op::MATMUL},
+                                    {at::Float32Backend::MKLDNN, at::Float32Op::MATMUL}}};
+  at::Float32MatmulPrecision matmul_;
 };
 
-/// Whether Ctrl-C has stopped the run, its step, its last loss, and its model folder.
-using Outcome = std::tuple<bool, std::int64_t, double, std::string>;
+/// Whether Ctrl-C has stopped the run, whether this is rank 0 and has taken no step, the run's
+/// step, its last loss, and its model folder.
+using Outcome = std::tuple<bool, bool, std::int64_t, double, std::string>;
 
 Outcome train_to_the_end(const std::string& config, const std::vector<std::string>& overrides,
-                         const std::string& device, const train::Extensions& extensions) {
+                         const std::string& device, bool resume,
+                         const train::Extensions& extensions) {
   const std::filesystem::path output =
       train::read_train_keys(config, overrides, train::supplied_by(extensions)).output;
+  if (!resume) train::refuse_to_overwrite(output, "pass resume=True to continue it");
   train::Trainer trainer(config, overrides, device, extensions);
-  trainer.resume();
+  if (resume) trainer.resume();
   const train::TrainingResult result = trainer.run();
   double loss = result.last_loss;
   if (loss == 0) {  // This call may have taken no step.
     const train::Curve logged = train::read_curves(output)["loss"];
     loss = logged.empty() ? std::nan("") : logged.back().second;
   }
-  return {result.signal != 0, result.step, loss, (output / "model").string()};
+  const bool leads = train::find_placement(train::process_environment).rank == 0;
+  return {result.signal != 0, leads && !trainer.times().has_trained, result.step, loss,
+          (output / "model").string()};
 }
 
 Outcome train_here(const std::string& config, const std::vector<std::string>& overrides,
-                   const std::string& device, bool has_losses, bool has_on_step) try {
+                   const std::string& device, bool resume, bool has_losses, bool has_on_step) try {
   const InterruptScope interrupt;
   const Tf32Guard tf32;
+  // The trainer makes its GPU the current one, and this restores the caller's.
+  const c10::DeviceGuard current_device(
+      train::device_of_rank(device, train::find_placement(train::process_environment)));
   const PythonRun run(has_losses, has_on_step);
-  return train_to_the_end(config, overrides, device, run.extensions());
+  return train_to_the_end(config, overrides, device, resume, run.extensions());
 } catch (const Error& error) {
+  restore_gpu_limits();  // The run may have ended during an evaluation.
   rethrow_python_cause(error);
-  if (error.code() == ExitCode::interrupted) return {true, 0, 0.0, ""};
-  TORCH_CHECK_VALUE(error.code() != ExitCode::usage, error.what());
-  throw;
+  if (error.code() == ExitCode::interrupted) return {true, false, 0, 0.0, ""};
+  const std::string message = in_python_terms(error.what());
+  TORCH_CHECK_VALUE(error.code() != ExitCode::usage, message);
+  throw Error(error.code(), message);
 }
 
 /// Runs `oasis-train`, and returns its exit code. It prints the errors of OASIS and LibTorch as the
@@ -99,7 +150,9 @@ std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, b
       return static_cast<int>(ExitCode::failed);
     }
   };
+  const log::Reword rewording = log::set_rewording(nullptr);  // The script has the options.
   const int code = run_program(body, cli::kTrainMemoryHint);
+  log::set_rewording(rewording);
   if (for_python) std::rethrow_exception(for_python);
   return code;
 }
@@ -108,8 +161,8 @@ std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, b
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.def(
-      "train(str config, str[] overrides, str device, bool has_losses, bool has_on_step) -> "
-      "(bool, int, float, str)",
+      "train(str config, str[] overrides, str device, bool resume, bool has_losses, "
+      "bool has_on_step) -> (bool, bool, int, float, str)",
       &train_here);
   library.def("train_main(str[] words, bool has_losses, bool has_on_step) -> int",
               &train_as_program);

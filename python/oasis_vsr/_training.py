@@ -7,7 +7,8 @@ import signal
 import sys
 import threading
 import traceback
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import warnings
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
@@ -16,6 +17,7 @@ from torch import Tensor
 
 from ._library import StrPath, callback
 from ._losses import Loss, Losses, LossInputs
+from ._overrides import Overrides, assignments
 from ._settings import Settings
 
 
@@ -129,7 +131,8 @@ def _finishing_the_step() -> Iterator[None]:
 
     def handle(*_: object) -> None:
         nonlocal was_pressed
-        if was_pressed:
+        is_creating_losses = _RUN.make_losses is not None and not hasattr(_RUN, "losses")
+        if was_pressed or is_creating_losses:
             raise KeyboardInterrupt
         was_pressed = True
 
@@ -144,32 +147,38 @@ def _finishing_the_step() -> Iterator[None]:
 
 def train(
     config: StrPath,
-    overrides: Sequence[str] = (),
+    overrides: Overrides = (),
     device: torch.device | str | None = None,
     losses: MakeLosses | None = None,
     on_step: OnStep | None = None,
+    *,
+    resume: bool = False,
 ) -> TrainingResult:
-    """Trains in this process, as in a notebook. It resumes if the output folder has a checkpoint.
+    """Trains in this process, as in a notebook.
 
     Ctrl-C finishes the step, saves a checkpoint, and raises KeyboardInterrupt. A second Ctrl-C interrupts your Python
     code at once, without saving. A mistake in the configuration raises ValueError. The run seeds torch's generators.
 
     Args:
         config: A YAML file, or the name of a bundled one such as `"stage1.yaml"` (docs/configuration.md).
-        overrides: Strings of the form `"a.b=c"`, as for `--set`.
+        overrides: A mapping such as `{"train.steps": 50}` or `{"train": {"steps": 50}}`, both of which keep the
+            section's other keys, or strings such as `"train.steps=50"`, whose values are YAML.
         device: `"cpu"`, `"cuda"` or `"cuda:N"`. By default a GPU, if there is one.
         losses: Takes the configuration's section `custom:` as a mapping, and returns the losses to add, by name. Each
             is a `Critic`, or a function or module that takes `LossInputs` and returns a scalar tensor. It is called
             once on each rank, after seeding.
         on_step: Takes a `StepInfo` after each optimizer step.
+        resume: Continue from the output folder's latest checkpoint, or start from scratch if it has none. Without
+            this, a folder that has a checkpoint raises ValueError.
     """
-    if isinstance(overrides, str):
-        raise TypeError(f"overrides must be a list of strings, such as [{overrides!r}]")
+    arguments = os.fspath(config), assignments(overrides), str(device or ""), bool(resume)
     with _running(losses, on_step) as given, _finishing_the_step():
-        arguments = os.fspath(config), list(overrides), str(device or "")
-        was_stopped, step, loss, model = torch.ops.oasis.train(*arguments, *given)
+        was_stopped, took_no_step, step, loss, model = torch.ops.oasis.train(*arguments, *given)
     if was_stopped:  # by Ctrl-C on another rank
         raise KeyboardInterrupt
+    if took_no_step:
+        advice = "Raise train.steps to train it further, or choose another output to start from scratch"
+        warnings.warn(f"nothing was trained: {model} is already at step {step}. {advice}", stacklevel=2)
     return TrainingResult(step, loss, Path(model))
 
 

@@ -40,6 +40,8 @@ void limit_gpu_fragmentation(c10::Device device);
 
 /// Keeps LibTorch's allocator within a fraction of a GPU's VRAM. Does nothing without CUDA.
 void limit_gpu_memory(c10::DeviceIndex index, double fraction);
+/// Returns that fraction, whoever has set it. It is 1 without CUDA.
+double gpu_memory_limit(c10::DeviceIndex index);
 
 /// Pins host memory for copies to and from `device`, until `unpin_pages`. Warns if CUDA refuses.
 bool try_pin_pages(void* address, std::size_t bytes, c10::Device device);

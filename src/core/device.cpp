@@ -141,7 +141,7 @@ c10::ScalarType precision_from(const std::string& name, c10::Device device) {
 void set_tf32_for(const std::string& name) {
   if (name != "fp32") return;
   at::globalContext().setAllowTF32CuDNN(false);
-  at::globalContext().setAllowTF32CuBLAS(false);
+  at::globalContext().setFloat32MatmulPrecision("highest");  // for cuBLAS and oneDNN
 }
 
 std::string precision_name(c10::ScalarType type) {

@@ -11,14 +11,37 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <map>
+#include <mutex>
 #include <new>
 #include <string_view>
+#include <utility>
 
 #include "core/cuda_runtime.h"
 #include "core/memory.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
+namespace {
+
+/// A GPU's memory limit before `claim_gpu_memory` replaced it, and after.
+struct ReplacedLimit {
+  double before = 1, after = -1;
+};
+
+std::mutex replaced_limits_mutex;
+std::map<c10::DeviceIndex, ReplacedLimit> replaced_limits;
+
+void replace_gpu_limit(c10::DeviceIndex index, double fraction) {
+  const std::lock_guard lock(replaced_limits_mutex);
+  ReplacedLimit& limit = replaced_limits[index];
+  // A limit other than the last claim's is the user's.
+  if (const double now = gpu_memory_limit(index); now != limit.after) limit.before = now;
+  limit_gpu_memory(index, fraction);
+  limit.after = gpu_memory_limit(index);
+}
+
+}  // namespace
 
 FreeVram free_vram(c10::Device device) {
   if (!device.is_cuda() || !at::hasCUDA()) {
@@ -35,9 +58,16 @@ FreeVram free_vram(c10::Device device) {
           static_cast<std::int64_t>(total), shared};
 }
 
+void restore_gpu_limits() {
+  const std::lock_guard lock(replaced_limits_mutex);
+  for (const auto& [index, limit] : std::exchange(replaced_limits, {})) {
+    if (gpu_memory_limit(index) == limit.after) limit_gpu_memory(index, limit.before);
+  }
+}
+
 void release_memory(c10::Device device) {
   if (device.is_cuda()) {
-    limit_gpu_memory(c10::DeviceGuard(device).current_device().index(), 1.0);
+    restore_gpu_limits();
     c10::getDeviceAllocator(c10::kCUDA)->emptyCache();
     at::getHostAllocator(c10::kCUDA)->empty_cache();
   }
@@ -55,7 +85,7 @@ GpuMemory claim_gpu_memory(c10::Device device, std::int64_t most) {
   const auto stats = c10::getDeviceAllocator(c10::kCUDA)->getDeviceStats(index);
   const std::int64_t reserved = stats.reserved_bytes.front().current;
   const std::int64_t available = std::max<std::int64_t>(0, std::min(most, unused - spared));
-  limit_gpu_memory(
+  replace_gpu_limit(
       index, std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)));
   return {stats.allocated_bytes.front().current, available,
           shared ? 0 : std::max<std::int64_t>(0, total - unused - reserved), shared};

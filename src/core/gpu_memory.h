@@ -31,8 +31,12 @@ struct GpuMemory {
 /// instead (WSL 2), or take all of it (shared RAM). At most `most` further bytes are claimed.
 GpuMemory claim_gpu_memory(c10::Device device, std::int64_t most = INT64_MAX);
 
-/// Returns the memory that the allocators have cached for `device` to the system, and lifts the
-/// limit of `claim_gpu_memory`. The device may be the CPU.
+/// Restores the limits that `claim_gpu_memory` has replaced, such as one that a user has set with
+/// `torch.cuda.set_per_process_memory_fraction`.
+void restore_gpu_limits();
+
+/// Returns the memory that the allocators have cached for `device` to the system, and for a GPU
+/// calls `restore_gpu_limits`. The device may be the CPU.
 void release_memory(c10::Device device);
 
 /// Whether `error` reports a failed allocation on the host or a device. False for any

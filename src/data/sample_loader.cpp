@@ -8,6 +8,7 @@
 
 #include "core/clock.h"
 #include "core/pinned_memory.h"
+#include "core/selected_gpu.h"
 #include "core/worker_thread.h"
 
 namespace oasis::data {
@@ -21,6 +22,7 @@ SampleLoader::SampleLoader(std::shared_ptr<const SampleSource> source, Numbering
                [] {
                  keep_inherited_cpus();
                  use_one_openmp_thread();
+                 use_selected_gpu();
                }) {
   if (options.pin_memory) allow_pageable_fallback();
   for (std::int64_t i = 0; i < std::max<std::int64_t>(options.ahead, 1); ++i) begin_block();

@@ -1,17 +1,19 @@
 """Compares the operators on CUDA and CPU. CTest runs this file in the CUDA build, under the mock that runs kernels."""
 
 import os
+import runpy
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import torch
 from torch.testing import assert_close
 
 import oasis_vsr as ov
-from small_run import example, logged, train
-from support import make_clip, run
+from small_run import example, logged, train, write_pipeline, write_test_set
+from support import ROOT, make_clip, run
 from test_attention import GRID, masked, operands, routed, with_gradients
 from test_losses import l1_with_own_backward
 
@@ -89,6 +91,38 @@ def test_losses_are_built_on_the_gpu_of_their_rank() -> None:
     with pytest.raises(LookupError, match=str(GPU)):
         train(device=str(GPU), losses=losses)
     assert torch.cuda.current_device() == 0
+
+
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")
+@pytest.mark.usefixtures("training_inputs")
+def test_operators_and_on_step_run_on_the_gpu_of_their_rank_and_the_vram_limit_is_kept() -> None:
+    seen: set[tuple[str, int]] = set()
+
+    def note_device(frames: list[torch.Tensor], _: ov.Draws) -> list[torch.Tensor]:
+        seen.add(("operator", torch.cuda.current_device()))
+        return frames
+
+    def on_step(_: ov.StepInfo) -> None:
+        seen.add(("on_step", torch.cuda.current_device()))
+
+    ov.register_operator("note_device", note_device)
+    torch.cuda.set_per_process_memory_fraction(0.75, GPU)
+    settings = write_pipeline("{op: note_device}"), write_test_set(), "train.steps=1", "batch.global=1"
+    train(*settings, device=str(GPU), on_step=on_step)
+    assert seen == {("operator", GPU.index), ("on_step", GPU.index)}
+    assert torch.cuda.current_device() == 0
+    assert logged("evaluation/set/psnr")
+    assert torch.cuda.get_per_process_memory_fraction(GPU) == pytest.approx(0.75)
+
+
+def test_the_pyiqa_helper_makes_its_gpu_the_current_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    pyiqa = SimpleNamespace(create_metric=lambda *_, **__: torch.cuda.current_device())
+    configs = SimpleNamespace(DEFAULT_CONFIGS={"maclip": {"metric_opts": {"type": "MACLIP"}}})
+    monkeypatch.setitem(sys.modules, "pyiqa", pyiqa)
+    monkeypatch.setitem(sys.modules, "pyiqa.default_model_configs", configs)
+    monkeypatch.setattr(sys, "path", list(sys.path))  # The helper removes its first entry.
+    with torch.cuda.device(0):
+        assert runpy.run_path(str(ROOT / "src/eval/iqa/helper.py"))["load"]("maclip", str(GPU), 1) == GPU.index
 
 
 def test_a_wrong_device_is_named() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import oasis_vsr as ov
-from support import ROOT, execute, make_clip, run, write_clip
+from support import ROOT, execute, ffmpeg, make_clip, run, write_clip
 
 EXAMPLES = ROOT / "examples/python"
 # The learning rate is constant, so a run's weights do not depend on when train.steps was set.
@@ -39,6 +39,15 @@ def write_pipeline(*operators: str) -> str:
     """Writes a degradation that applies `operators` before it shrinks the frames, and returns the setting for it."""
     Path("pipeline.yaml").write_text(f"degradation: {{pipeline: [{', '.join(operators)}, {{op: resize_to_target}}]}}")
     return "degradation=pipeline.yaml"
+
+
+def write_test_set() -> str:
+    """Writes a test set of one clip, and returns the setting that scores it."""
+    for folder, size in (("set/GT", "64x64"), ("set/LQ", "16x16")):
+        Path(folder).mkdir(parents=True)
+        source = "-f", "lavfi", "-i", "mandelbrot=size=64x64"
+        ffmpeg(*source, "-frames:v", 5, "-s", size, "-c:v", "ffv1", f"{folder}/a.mkv")
+    return "evaluation={datasets: [set], metrics: [psnr]}"
 
 
 def train(*overrides: str, device: str = "cpu", **functions: Any) -> ov.TrainingResult:

@@ -165,7 +165,7 @@ class Counting(Judge):
 
 def test_buffers_are_resumed_and_a_skipped_step_does_not_change_them() -> None:
     for output, steps in (("whole", 4), ("run", 1), ("run", 4)):
-        train(f"output={output}", f"train.steps={steps}", losses=lambda _: {"judge": Counting(bad_step=2)})
+        train(f"output={output}", f"train.steps={steps}", losses=lambda _: {"judge": Counting(bad_step=2)}, resume=True)
     assert weights() == weights("whole")
     assert read_safetensors(Path("run/critic.safetensors"))["judge.calls"] == 6  # two micro-batches in three steps
 
@@ -174,7 +174,7 @@ def test_an_expanded_buffer_is_resumed() -> None:
     for steps in (1, 2):
         critic = Judge()
         critic.register_buffer("kernel", torch.full((3, 3), steps).expand(3, 1, 3, 3))
-        train(f"train.steps={steps}", losses=partial(lambda judge, _: {"judge": judge}, critic))
+        train(f"train.steps={steps}", losses=partial(lambda judge, _: {"judge": judge}, critic), resume=True)
     assert critic.get_buffer("kernel").eq(1).all()
 
 
@@ -182,7 +182,7 @@ def test_a_checkpoint_without_buffers_resumes(capfd: pytest.CaptureFixture[str])
     earlier = Judge()
     earlier.net[1] = nn.BatchNorm2d(4, track_running_stats=False)
     train("train.steps=1", losses=lambda _: {"judge": earlier})
-    assert train(losses=lambda _: {"judge": Judge()}).step == 2
+    assert train(losses=lambda _: {"judge": Judge()}, resume=True).step == 2
     assert "holds no buffers" in capfd.readouterr().err
 
 

@@ -1,9 +1,10 @@
 """Tests how `ov.train` behaves in the calling process."""
 
 import json
+import math
 import os
 import signal
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -12,8 +13,8 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
-from small_run import SHORT, logged, train, weights, write_pipeline
-from support import ROOT, ffmpeg, run
+from small_run import SHORT, logged, train, weights, write_pipeline, write_test_set
+from support import ROOT, run
 from test_losses import Judge, l1
 
 pytestmark = pytest.mark.usefixtures("training_inputs")
@@ -34,15 +35,71 @@ def test_on_step_sees_the_log_and_can_stop_the_run_which_then_resumes() -> None:
         info.stop = info.step == 2
 
     assert train("train.steps=3", on_step=on_step) == (2, seen[-1][2], Path("run/model"))
-    assert train("train.steps=3", on_step=on_step).step == 3
+    assert train("train.steps=3", on_step=on_step, resume=True).step == 3
     assert [(step, rank) for step, rank, _ in seen] == [(1, 0), (2, 0), (3, 0)]
     assert {step: loss for step, _, loss in seen} == pytest.approx(logged("loss"))
-    finished = train("train.steps=3", on_step=on_step)
+    with pytest.warns(UserWarning, match="nothing was trained: run/model is already at step 3"):
+        finished = train("train.steps=3", on_step=on_step, resume=True)
     assert (finished.step, finished.model) == (3, Path("run/model"))
     assert finished.loss == pytest.approx(seen[-1][2])
 
 
-def test_ctrl_c_inside_a_loss_saves_the_step() -> None:
+@pytest.mark.filterwarnings("error")
+def test_a_folder_with_a_checkpoint_is_resumed_only_on_request() -> None:
+    assert train(resume=True).step == 2
+    before = weights()
+    for steps in (2, 3):
+        with pytest.raises(ValueError, match="run contains checkpoints of an earlier run: pass resume=True"):
+            train(f"train.steps={steps}", losses=fail)
+    assert weights() == before
+
+
+def test_overrides_may_be_a_mapping() -> None:
+    found: dict[str, Any] = {}
+
+    def losses(settings: Mapping[str, Any]) -> dict[str, Any]:
+        found.update(values=settings["values"], layers=dict(settings["layers"]))
+        return {}
+
+    values = [1, 1e-9, -math.inf, True, None, "7", "off", 'a: #"é\n', {"b": [2]}]
+    custom = {"values": values, "layers": {2: 0.5, "3": 1, "blocks.4": 2}}
+    # If "train" replaced its section, this would have other parts to train than the run below.
+    overrides = {"output": Path("a #1"), "train": {"steps": 1}, "loss": {}, "optimizer.ema": False, "custom": custom}
+    assert ov.train("config.yaml", overrides, "cpu", losses).model == Path("a #1/model")
+    assert repr(found) == repr(custom)
+    train("train.steps=1")
+    assert weights("a #1") == weights()
+    with pytest.raises(TypeError, match=r"^overrides: custom\.a must be .* not set"):
+        ov.train("config.yaml", {"custom": {"a": [{1}]}})
+
+
+def test_custom_settings_keep_their_integers() -> None:
+    def losses(settings: Mapping[str, Any]) -> dict[str, Any]:
+        assert (settings["layers"][2], settings["until"]) == (0.5, 50_000)
+        return {}
+
+    with pytest.raises(ValueError, match=r"unknown key 'custom\.layers\.3'"):
+        train("custom={layers: {2: 0.5, 3: 1}, until: 50_000}", losses=losses)
+
+
+def test_messages_name_no_option_of_a_program_without_the_program() -> None:
+    with pytest.raises(ValueError, match=r"^the override train\.step=1: unknown key"):
+        train("train.step=1")
+    with pytest.raises(ValueError, match=r"pass the override data\.train=FOLDER") as missing:
+        ov.train("stage2.yaml", device="cpu")
+    assert "oasis-train --config stage1.yaml" in str(missing.value)
+
+
+def test_ctrl_c_while_the_losses_are_created_ends_the_call_at_once() -> None:
+    def losses(_: object) -> NoReturn:
+        signal.raise_signal(signal.SIGINT)
+        raise Mistake
+
+    with pytest.raises(KeyboardInterrupt):
+        train(losses=losses)
+
+
+def test_ctrl_c_inside_a_loss_saves_the_step(capfd: pytest.CaptureFixture[str]) -> None:
     def interrupted(inputs: ov.LossInputs) -> Tensor:
         if inputs.step == 1 and not Path("sent").exists():
             Path("sent").touch()
@@ -53,8 +110,9 @@ def test_ctrl_c_inside_a_loss_saves_the_step() -> None:
     with pytest.raises(KeyboardInterrupt):
         train("train.steps=3", losses=lambda _: {"own": interrupted})
     assert [path.name for path in Path("run/checkpoints").iterdir()] == ["step-00000002"]
+    assert "repeat the call with resume=True" in capfd.readouterr().err
     for output in ("run", "whole"):
-        train("train.steps=3", f"output={output}", losses=lambda _: {"own": interrupted})
+        train("train.steps=3", f"output={output}", losses=lambda _: {"own": interrupted}, resume=True)
     assert weights() == weights("whole")
 
 
@@ -71,6 +129,17 @@ def test_the_settings_of_the_process_neither_change_nor_affect_the_run() -> None
         assert settings() == before
     assert torch.backends.cudnn.allow_tf32
     assert weights() == weights("plain")
+
+
+@pytest.mark.parametrize("precision", ["high", "medium"])
+def test_a_run_in_fp32_sets_the_matmul_precision_only_while_it_lasts(precision: str) -> None:
+    seen: list[str] = []
+    torch.set_float32_matmul_precision(precision)
+    try:
+        train("train.steps=1", on_step=lambda _: seen.append(torch.get_float32_matmul_precision()))
+        assert [*seen, torch.get_float32_matmul_precision()] == ["highest", precision]
+    finally:
+        torch.set_float32_matmul_precision("highest")
 
 
 class Mistake(Exception):
@@ -103,14 +172,21 @@ def test_an_exception_keeps_its_type_and_traceback(functions: dict[str, Any]) ->
     with pytest.raises(Mistake) as raised:
         train(*([] if functions else [write_pipeline("{op: failing}")]), **functions)
     assert raised.traceback[-1].name == "fail"
-    assert train().step == 2
+    assert train(resume=True).step == 2
 
 
-def test_the_cell_of_the_notebook_trains() -> None:
+def test_the_cell_of_the_notebook_resumes_only_an_unfinished_run() -> None:
     cells = {cell["id"]: cell for cell in json.loads((ROOT / "examples/oasis.ipynb").read_text())["cells"]}
     code = "".join(cells["loss"]["source"]).replace("%pip", "assert False  #")
-    exec(code.replace('"train.steps=20"', f"*{SHORT}"), {})
-    assert logged("loss/spectrum", "runs/spectrum")[1] > 0
+    code = code.replace('"train.steps=20"', f"*{SHORT}, 'train.steps=2'")
+    interrupted = code.replace("resume=True", "resume=True, on_step=lambda _: signal.raise_signal(signal.SIGINT)")
+    with pytest.raises(KeyboardInterrupt):
+        exec(interrupted, {"signal": signal})
+    exec(code, {})
+    exec(code.replace("0.5 *", "1.0 *"), {})
+    first, edited = (logged("loss/spectrum", folder) for folder in sorted(map(str, Path("runs").iterdir())))
+    assert list(first) == [1, 2]
+    assert edited[1] == pytest.approx(2 * first[1], rel=1e-4)
 
 
 def test_a_second_run_at_the_same_time_is_refused() -> None:
@@ -119,11 +195,7 @@ def test_a_second_run_at_the_same_time_is_refused() -> None:
 
 
 def test_a_run_scores_its_test_sets_and_the_stock_programs_use_its_result() -> None:
-    for folder, size in (("set/GT", "64x64"), ("set/LQ", "16x16")):
-        Path(folder).mkdir(parents=True)
-        source = "-f", "lavfi", "-i", "mandelbrot=size=64x64"
-        ffmpeg(*source, "-frames:v", 5, "-s", size, "-c:v", "ffv1", f"{folder}/a.mkv")
-    train("evaluation={datasets: [set], metrics: [psnr]}", losses=lambda _: {"judge": Judge()})
+    train(write_test_set(), losses=lambda _: {"judge": Judge()})
     assert "evaluation/set/psnr" in Path("run/log.csv").read_text()
     run("oasis-infer", "set/LQ/a.mkv", "out.mkv", "--model", "run", "--device", "cpu")
     assert "PSNR" in run("oasis-eval", "out.mkv", "set/GT/a.mkv", "--metrics", "psnr", "--device", "cpu")

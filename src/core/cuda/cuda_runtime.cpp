@@ -63,6 +63,10 @@ void limit_gpu_memory(c10::DeviceIndex index, double fraction) {
   c10::cuda::CUDACachingAllocator::setMemoryFraction(fraction, index);
 }
 
+double gpu_memory_limit(c10::DeviceIndex index) {
+  return c10::cuda::CUDACachingAllocator::getMemoryFraction(index);
+}
+
 bool try_pin_pages(void* address, std::size_t bytes, c10::Device device) {
   if (!device.is_cuda()) return false;
   const c10::cuda::CUDAGuard guard(device);

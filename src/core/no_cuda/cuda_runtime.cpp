@@ -14,6 +14,8 @@ void limit_gpu_fragmentation(c10::Device) {}
 
 void limit_gpu_memory(c10::DeviceIndex, double) {}
 
+double gpu_memory_limit(c10::DeviceIndex) { return 1; }
+
 bool try_pin_pages(void*, std::size_t, c10::Device) { return false; }
 
 void unpin_pages(void*) {}

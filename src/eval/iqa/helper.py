@@ -75,6 +75,8 @@ def load(name: str, device: str, threads: int) -> Any:
         raise Refusal(f"{reason}; run pyiqa itself for this metric")
     if device != "cpu" and not torch.cuda.is_available():
         raise Refusal(f"the torch of {sys.executable} cannot use {device}; pass --device cpu")
+    if device.startswith("cuda:"):
+        torch.cuda.set_device(device)  # Some metrics call .cuda(), which would mean GPU 0.
     torch.set_num_threads(threads)
     return pyiqa.create_metric(known[name], device=torch.device(device))
 

@@ -1,8 +1,8 @@
 #include "train/media/rank_device.h"
 
-#include <c10/core/DeviceGuard.h>
 #include <fmt/format.h>
 
+#include "core/selected_gpu.h"
 #include "oasis/core/device.h"
 #include "train/extensions.h"
 
@@ -17,8 +17,7 @@ c10::Device device_of_rank(const std::string& name, const Placement& placement) 
 TrainConfig load_config_of_rank(const std::filesystem::path& config,
                                 const std::vector<std::string>& overrides, const std::string& name,
                                 const Extensions& extensions) {
-  const c10::DeviceGuard current_device(
-      extensions.configure ? device_of_rank(name, find_placement(process_environment)) : c10::kCPU);
+  select_gpu(device_of_rank(name, find_placement(process_environment)));
   return load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
 }
 
