@@ -7,10 +7,10 @@
 #include <system_error>
 
 #include "core/files/clean_up.h"
+#include "core/files/file_error.h"
 #include "core/files/output_claim.h"
 #include "core/files/rename_path.h"
 #include "core/files/write_file.h"
-#include "oasis/core/error.h"
 
 namespace oasis {
 namespace fs = std::filesystem;
@@ -26,8 +26,8 @@ fs::path exchange_folders(const fs::path& a, const fs::path& b) {
   rename_path(b, aside);
   error = try_rename(a, b);
   if (!error) return try_rename(aside, a) ? aside : a;
-  throw Error(fmt::format("{} cannot replace {}: {}{}", a.string(), b.string(), error.message(),
-                          try_rename(aside, b) ? "; the old folder is now " + aside.string() : ""));
+  throw FileError(fmt::format("{} cannot replace {}", a.string(), b.string()), error.value(),
+                  try_rename(aside, b) ? "; the old folder is now " + aside.string() : "");
 }
 
 void replace_folder(const fs::path& part, const fs::path& folder) {
@@ -36,8 +36,8 @@ void replace_folder(const fs::path& part, const fs::path& folder) {
   } else {
     try {
       clean_up(exchange_folders(part, folder));
-    } catch (const Error& error) {
-      throw WorkKept(error.what(), part, folder);
+    } catch (const FileError& error) {
+      throw WorkKept(error, part, folder);
     }
   }
   flush_to_disk(fs::absolute(folder).parent_path());

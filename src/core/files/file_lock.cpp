@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/files/file_error.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -30,8 +31,7 @@ void FileLock::open() {
   created_ = file_ >= 0;
   if (!created_) file_ = ::open(path_.c_str(), flags, 0666);
   if (file_ >= 0) return;
-  throw Error(
-      fmt::format("{} cannot be created: {}; {}", path_.string(), std::strerror(errno), advice_));
+  throw FileError(path_.string() + " cannot be created", errno, std::string("; ") + advice_);
 }
 
 FileLock::~FileLock() { ::close(file_); }

@@ -15,6 +15,7 @@
 
 #include "core/files/bundled_models.h"
 #include "core/files/clean_up.h"
+#include "core/files/file_error.h"
 #include "core/files/name_beside.h"
 #include "core/interrupt.h"
 #include "oasis/core/error.h"
@@ -134,9 +135,9 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
     remove_when_ended(kept_ ? fs::path() : part_, lock_path_);
     return;
   }
-  const std::string reason = std::strerror(errno);
+  const int reason = errno;
   fs::remove(lock_path_, error);
-  throw Error(fmt::format("{} cannot be written: {}", lock_path_.string(), reason));
+  throw FileError(lock_path_.string() + " cannot be written", reason);
 }
 
 OutputClaim::~OutputClaim() {

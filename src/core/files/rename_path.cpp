@@ -11,6 +11,8 @@
 #include <random>
 #include <thread>
 
+#include "oasis/core/error.h"
+
 namespace oasis {
 namespace fs = std::filesystem;
 
@@ -28,14 +30,15 @@ std::error_code try_rename(const fs::path& from, const fs::path& to) {
 
 void rename_path(const fs::path& from, const fs::path& to) {
   if (const std::error_code error = try_rename(from, to)) {
-    throw Error(
-        fmt::format("cannot rename {} to {}: {}", from.string(), to.string(), error.message()));
+    throw FileError(fmt::format("cannot rename {} to {}", from.string(), to.string()),
+                    error.value());
   }
 }
 
-WorkKept::WorkKept(const std::string& reason, const fs::path& part, const fs::path& target)
-    : Error(
-          fmt::format("{}; the finished work is kept in {}: to use it, {}rename it to {}", reason,
+WorkKept::WorkKept(const FileError& cause, const fs::path& part, const fs::path& target)
+    : FileError(
+          cause,
+          fmt::format("; the finished work is kept in {}: to use it, {}rename it to {}",
                       part.string(),
                       ::access(target.c_str(), F_OK) == 0 ? "move the existing one away, and " : "",
                       target.string())),
@@ -43,9 +46,11 @@ WorkKept::WorkKept(const std::string& reason, const fs::path& part, const fs::pa
 
 void rename_finished(const fs::path& part, const fs::path& target) {
   if (const std::error_code error = try_rename(part, target)) {
-    const std::string reason = "the rename to " + target.string() + " failed: " + error.message();
-    if (std::error_code unknown; !fs::exists(part, unknown) && !unknown) throw Error(reason);
-    throw WorkKept(reason, part, target);
+    const std::string what = "the rename to " + target.string() + " failed";
+    if (std::error_code unknown; !fs::exists(part, unknown) && !unknown) {
+      throw FileError(what, error.value());
+    }
+    throw WorkKept({what, error.value()}, part, target);
   }
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <system_error>
 
-#include "oasis/core/error.h"
+#include "core/files/file_error.h"
 
 namespace oasis {
 
@@ -19,16 +19,16 @@ void rename_path(const std::filesystem::path& from, const std::filesystem::path&
 
 /// Thrown when a finished output cannot be renamed from its temporary path `part` to `target`. The
 /// message tells the user where the output is, so a handler must not delete it.
-class WorkKept : public Error {
+class WorkKept : public FileError {
  public:
-  WorkKept(const std::string& reason, const std::filesystem::path& part,
+  WorkKept(const FileError& cause, const std::filesystem::path& part,
            const std::filesystem::path& target);
 
   std::filesystem::path kept;  ///< the temporary path that still holds the finished output
 };
 
 /// Renames a finished output from its temporary path `part` to `target`, with the retries of
-/// `try_rename`. If that fails, it throws `WorkKept`, or a plain `Error` if `part` no longer
+/// `try_rename`. If that fails, it throws `WorkKept`, or a plain `FileError` if `part` no longer
 /// exists.
 void rename_finished(const std::filesystem::path& part, const std::filesystem::path& target);
 

@@ -4,6 +4,7 @@
 
 #include <system_error>
 
+#include "core/files/file_error.h"
 #include "core/files/rename_path.h"
 #include "oasis/core/error.h"
 
@@ -19,10 +20,7 @@ StagedFolder::StagedFolder(const fs::path& target) : target_(resolve_output_fold
   if (target_.has_parent_path()) fs::create_directories(target_.parent_path(), error);
   claim_.emplace(target_);
   fs::create_directory(path(), error);
-  if (error) {
-    throw Error(
-        fmt::format("{}: the folder cannot be created: {}", path().string(), error.message()));
-  }
+  if (error) throw FileError(path().string() + ": the folder cannot be created", error.value());
 }
 
 void StagedFolder::finish() {

@@ -5,16 +5,15 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <utility>
 
 #include "core/files/bundled_models.h"
 #include "core/files/copy_permissions.h"
+#include "core/files/file_error.h"
 #include "core/files/name_beside.h"
 #include "core/files/rename_path.h"
 #include "core/files/special_file.h"
-#include "oasis/core/error.h"
 
 namespace oasis {
 
@@ -26,7 +25,7 @@ WholeFile::WholeFile(const std::filesystem::path& path, std::uintmax_t bytes)
   refuse_bundled_target(path);
   std::error_code error;
   if (is_directory(symlink_status(path, error))) {
-    throw Error(fmt::format("{} cannot be written: {}", path.string(), std::strerror(EISDIR)));
+    throw FileError(path.string() + " cannot be written", EISDIR);
   }
   file_ = std::fopen(part_.c_str(), "wbe");
   check(file_ != nullptr);
@@ -38,8 +37,7 @@ WholeFile::~WholeFile() {
 }
 
 void WholeFile::check(bool good) const {
-  if (good) return;
-  throw Error(fmt::format("{} cannot be written: {}", path_.string(), std::strerror(errno)));
+  if (!good) throw FileError(path_.string() + " cannot be written", errno);
 }
 
 void WholeFile::write(const void* bytes, std::size_t count) {
@@ -66,7 +64,7 @@ void write_file(const std::filesystem::path& path, const std::string& bytes) {
     // Reopening a redirected standard output would write at another offset than our other text.
     if (path == "/dev/stdout") return fmt::print("{}", bytes);
     if (std::ofstream(path, std::ios::app) << bytes << std::flush) return;
-    throw Error(fmt::format("{} cannot be written: {}", path.string(), std::strerror(errno)));
+    throw FileError(path.string() + " cannot be written", errno);
   }
   WholeFile file(path);
   file.write(bytes.data(), bytes.size());
@@ -80,7 +78,7 @@ void flush_to_disk(const std::filesystem::path& path) {
   const int reason = errno;
   ::close(file);
   if (result != 0 && (reason == EIO || reason == ENOSPC || reason == EDQUOT)) {
-    throw Error(fmt::format("cannot write {} to disk: {}", path.string(), std::strerror(reason)));
+    throw FileError(fmt::format("cannot write {} to disk", path.string()), reason);
   }
 }
 

@@ -89,7 +89,8 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
       .bytes = model_bytes(config, static_cast<std::int64_t>(shard_bytes) * comm.world()),
       .step = step,
       .may_delete_good = step >= config.steps || !critic_file.empty()};
-  const std::string problem = write_making_room(need, comm, [&] { return failure_of(write); });
+  const std::string problem =
+      write_making_room(need, comm, [&](const WriteAttempt& attempt) { return attempt(write); });
   if (!problem.empty()) log::warn("{}: cannot be written ({})", folder.string(), problem);
   return comm.all_gather(problem.empty() ? 1 : 0).front() == 1;
 }

@@ -121,7 +121,8 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
                 .step = state.step - 1,
                 .may_delete_good = retention.may_delete_good};
   for (const std::int64_t bytes : comm.all_gather(own_bytes)) need.bytes += bytes;
-  const std::string problem = write_making_room(need, comm, [&] { return try_save(state, comm); });
+  const std::string problem = write_making_room(
+      need, comm, [&](const WriteAttempt& attempt) { return try_save(state, comm, attempt); });
   const auto failed = first_rank(comm, !problem.empty());
   if (failed == comm.rank()) {
     log::warn(
@@ -134,12 +135,13 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
   return !failed;
 }
 
-std::string CheckpointFolder::try_save(const TrainingState& state, Comm& comm) const {
+std::string CheckpointFolder::try_save(const TrainingState& state, Comm& comm,
+                                       const WriteAttempt& attempt) const {
   const fs::path final_path = path_of(state.step);
   std::optional<OutputClaim> claim;  // of rank 0
   std::string problem;
   const auto all_do = [&](const std::function<void()>& work) {
-    problem = failure_of(work);
+    problem = attempt(work);
     return !first_rank(comm, !problem.empty());
   };
   const bool begun = all_do([&] {
@@ -155,7 +157,7 @@ std::string CheckpointFolder::try_save(const TrainingState& state, Comm& comm) c
       name_beside(final_path, number > 0 ? fmt::format(".part{}", number) : ".part");
   const bool written =
       all_do([&] { write_shard(part, state.shards.front(), comm.rank(), comm.world()); });
-  return written && claim ? failure_of([&] { replace_folder(*claim, final_path); }) : problem;
+  return written && claim ? attempt([&] { replace_folder(*claim, final_path); }) : problem;
 }
 
 std::vector<fs::path> CheckpointFolder::expendable(std::int64_t step, bool may_delete_good) const {

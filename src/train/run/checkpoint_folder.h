@@ -10,6 +10,7 @@
 
 #include "checkpoint/state_dict.h"
 #include "train/distributed/comm.h"
+#include "train/run/make_room.h"
 #include "train/run/run_rules.h"
 #include "trainable/saved_state.h"
 
@@ -70,7 +71,7 @@ class CheckpointFolder {
 
  private:
   /// Makes one attempt to save. Returns this rank's error message, or an empty string.
-  std::string try_save(const TrainingState& state, Comm& comm) const;
+  std::string try_save(const TrainingState& state, Comm& comm, const WriteAttempt& attempt) const;
   std::vector<CheckpointFacts> facts() const;
   /// Deletes leftovers, and the surplus among the checkpoints up to step `newest`.
   void prune(const Retention& retention, std::int64_t step, std::int64_t newest) const;

@@ -5,14 +5,16 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "core/files/clean_up.h"
+#include "core/files/file_error.h"
 #include "core/format_size.h"
 #include "oasis/core/log.h"
 #include "train/run/checkpoint_folder.h"
+#include "train/run/failure_of.h"
 #ifdef OASIS_WITH_MEDIA
 #include "media/result_mark.h"
 #endif
@@ -22,9 +24,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-bool names_lack_of_space(const std::string& problem) {
-  return problem.find(std::strerror(ENOSPC)) != std::string::npos ||
-         problem.find(std::strerror(EDQUOT)) != std::string::npos;
+/// Runs `work`. If it throws for a file, stores the `errno` before the exception goes on.
+void run_keeping_errno(const std::function<void()>& work, int& number) try {
+  work();
+} catch (const FileError& error) {
+  number = error.number;
+  throw;
+} catch (const std::system_error& error) {
+  number = error.code().value();
+  throw;
 }
 
 /// Returns the bytes that deleting the file or folder `path` would free on the file system of
@@ -93,14 +101,16 @@ bool delete_old_checkpoints(const RoomNeed& need, const fs::path& disk) {
 }  // namespace
 
 std::string write_making_room(const RoomNeed& need, Comm& comm,
-                              const std::function<std::string()>& write) {
+                              const std::function<std::string(const WriteAttempt&)>& write) {
   // A second round makes up for a low estimate. More rounds could delete all checkpoints in vain,
   // as when another program takes each byte that becomes free.
   for (int rounds_left = 2;;) {
-    std::string problem = write();
-    if (std::ranges::max(comm.all_gather(names_lack_of_space(problem) ? 1 : 0)) == 0) {
-      return problem;
-    }
+    int number = 0;
+    std::string problem = write([&](const std::function<void()>& work) {
+      return failure_of([&] { run_keeping_errno(work, number); });
+    });
+    const bool lacks_space = number == ENOSPC || number == EDQUOT;
+    if (std::ranges::max(comm.all_gather(lacks_space ? 1 : 0)) == 0) return problem;
     std::error_code error;
     fs::path disk = fs::absolute(need.target);
     while (!exists(disk, error) && disk.has_relative_path()) disk = disk.parent_path();

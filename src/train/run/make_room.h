@@ -21,10 +21,14 @@ struct RoomNeed {
   bool may_delete_good = false;
 };
 
-/// Calls `write`, which returns this rank's error message or an empty string. If any rank lacked
-/// disk space or quota, deletes the run's upscaled test clips, or else its oldest checkpoints if
-/// that frees enough, and calls `write` again. Returns the last result. All ranks must call this.
+/// Runs `work`, and returns its `failure_of`.
+using WriteAttempt = std::function<std::string(const std::function<void()>& work)>;
+
+/// Calls `write`, which does its work through `attempt`, and returns this rank's error message or
+/// an empty string. If any rank lacked disk space or quota, deletes the run's upscaled test clips,
+/// or else its oldest checkpoints if that frees enough, and calls `write` again. Returns the last
+/// result. All ranks must call this.
 std::string write_making_room(const RoomNeed& need, Comm& comm,
-                              const std::function<std::string()>& write);
+                              const std::function<std::string(const WriteAttempt& attempt)>& write);
 
 }  // namespace oasis::train

@@ -145,8 +145,9 @@ void write_report_page(const fs::path& output) {
                      {"pictures", newest_pictures(output)}};
   const RoomNeed need{.output = output, .target = output / "report.html"};
   Comm alone;
-  const std::string problem = write_making_room(
-      need, alone, [&] { return failure_of([&] { report::write_page(page, need.target); }); });
+  const std::string problem = write_making_room(need, alone, [&](const WriteAttempt& attempt) {
+    return attempt([&] { report::write_page(page, need.target); });
+  });
   if (!problem.empty()) throw Error(problem);
 }
 
