@@ -30,8 +30,9 @@ namespace {
 }
 
 // Sets the size at which a pair of other sizes is scored.
-void settle_size(const ClipPair& pair, const media::VideoInfo& reference, const Protocol& protocol,
-                 ClipResult& result) {
+void settle_size(const ClipPair& pair, const media::VideoInfo& reference,
+                 const EvaluationOptions& options, ClipResult& result) {
+  const Protocol& protocol = options.protocol;
   const std::string sizes =
       fmt::format("{} is {}x{}, its reference {} is {}x{}", pair.output.string(), result.width,
                   result.height, pair.reference.string(), reference.width, reference.height);
@@ -45,12 +46,10 @@ void settle_size(const ClipPair& pair, const media::VideoInfo& reference, const 
     }
     const std::string limit =
         fmt::format("; the protocol {} crops at most {} pixels", protocol.name, kMaxProtocolCrop);
-    refuse(
-        fmt::format("{}{}. Check the scale factor, or pass --align crop or --align resize to score "
-                    "them anyway; "
-                    "--align centre is for outputs that were cropped at the centre",
-                    sizes, crop ? limit : ""));
+    refuse(fmt::format("{}{}. Check the scale factor, or {} to score them anyway", sizes,
+                       crop ? limit : "", options.names.other_size));
   }
+  result.is_cropped = crop;
   result.width = crop ? std::min(result.width, reference.width) : reference.width;
   result.height = crop ? std::min(result.height, reference.height) : reference.height;
   result.notes.push_back(fmt::format("{}: {} to {}x{}", sizes, crop ? "cropped" : "output resized",
@@ -63,21 +62,28 @@ std::int64_t stated_frames(const media::VideoInfo& clip, const media::FrameRange
 }
 
 FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading,
-                         const Protocol& protocol, std::int64_t stated, ClipResult& result) {
+                         const EvaluationOptions& options, std::int64_t stated,
+                         ClipResult& result) {
+  const Protocol& protocol = options.protocol;
+  const SettingNames& names = options.names;
   FrameMatch match = stated > 0 ? FrameMatch{stated, {}, {}, ""} : match_frames(pair, reading);
   if (match.frames == 0) refuse(fmt::format("{} has no frames in the requested range", pair.name));
   result.frames = match.frames;
   if (match.difference.empty()) return match;
-  const bool too_many = protocol.limited_crop && match.unpaired > kMaxProtocolCut;
+  const bool too_many = protocol.limited_crop && options.checked != CheckedClips::none &&
+                        match.unpaired > kMaxProtocolCut;
   if (protocol.align == Align::refuse || too_many) {
     const std::string cause = describe_interlaced_reference(pair);
     if (!cause.empty()) refuse(fmt::format("{}: {}", match.difference, cause));
     const std::string limit = fmt::format(
-        "the protocol {} leaves out at most {} frames. Choose a shorter range with --frames, or ",
-        protocol.name, kMaxProtocolCut);
-    refuse(fmt::format("{}: {}pass --align {} to compare the {}{}", match.difference,
-                       too_many ? limit : "", protocol.align == Align::resize ? "resize" : "crop",
-                       match.output.empty() ? "first " : "", match.frames));
+        "the protocol {} leaves out at most {} frames. Choose a shorter range with {}, or {}",
+        protocol.name, kMaxProtocolCut, names.frames,
+        names.no_length_limit != nullptr  ? names.no_length_limit
+        : protocol.align == Align::resize ? names.resize
+                                          : names.crop);
+    refuse(fmt::format("{}: {} to compare the {}{}", match.difference,
+                       too_many ? limit : names.crop, match.output.empty() ? "first " : "",
+                       match.frames));
   }
   result.notes.push_back(fmt::format("{}: only {} are scored", match.difference, match.frames));
   return match;
@@ -141,11 +147,11 @@ SettledPair settle_pair(const ClipPair& pair, const EvaluationOptions& options,
   result.width = output.width;
   result.height = output.height;
   if (reference.width != result.width || reference.height != result.height) {
-    settle_size(pair, reference, options.protocol, result);
+    settle_size(pair, reference, options, result);
   }
   std::int64_t stated = count ? 0 : stated_frames(output, options.frames);
   if (stated != stated_frames(reference, options.frames)) stated = 0;
-  FrameMatch match = settle_frames(pair, reading, options.protocol, stated, result);
+  FrameMatch match = settle_frames(pair, reading, options, stated, result);
   return {std::move(result), std::move(match), stated > 0};
 }
 

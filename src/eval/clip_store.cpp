@@ -55,9 +55,7 @@ std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
   for (const fs::path& path : {pair.output, pair.reference, pair.input}) {
     key += fmt::format("{} {}\n", fs::weakly_canonical(path).string(), file_stamp(path));
   }
-  for (const auto& [what, which] : protocol_lines(options.protocol)) {
-    key += fmt::format("{}: {}\n", what, which);
-  }
+  for (const ProtocolLine& line : protocol_lines(options.protocol)) key += line.text() + "\n";
   if (options.protocol.limited_crop) key += "limited crop\n";
   key += fmt::format("metrics {}\nframes {}:{}\ndevice {}\npictures {}\n{}",
                      fmt::join(options.metrics, ","), options.frames.first_frame,

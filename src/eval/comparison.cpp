@@ -8,6 +8,7 @@
 #include <deque>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -96,8 +97,14 @@ std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) 
       if (!clips.contains(name)) notes.push_back(fmt::format("{} has no {}", method.method, name));
     }
     limit_notes(notes, first, fmt::format("clips that {} lacks", method.method));
-    if (std::ranges::count(method.deviations, "input downscaled") !=
-        std::ranges::count(methods.front().deviations, "input downscaled")) {
+    if (method.is_deflickered) {
+      notes.push_back(fmt::format(
+          "{} was deflickered by an earlier release, which improves its scores: score it again "
+          "with oasis-eval --model",
+          method.method));
+    }
+    const std::optional<bool> own = method.is_downscaled, theirs = methods.front().is_downscaled;
+    if (own.has_value() && theirs.has_value() && own != theirs) {
       notes.push_back(fmt::format("only one of {} and {} ran on downscaled input", method.method,
                                   methods.front().method));
     }

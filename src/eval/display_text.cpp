@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <regex>
 #include <string_view>
 
 #include "eval/metric.h"
@@ -52,10 +51,6 @@ constexpr Rewording kRewordings[] = {
     {"mean length of the luma's gradient", "mean luma gradient magnitude"},
 };
 
-bool has_dis_column(const EvaluationResult& result) {
-  return std::ranges::count(result.metrics, kEwarpByDis, &MetricInfo::key) > 0;
-}
-
 }  // namespace
 
 std::string display_text(std::string stored) {
@@ -68,17 +63,9 @@ std::string display_text(std::string stored) {
   return stored;
 }
 
-std::vector<std::string> applied_protocol(const EvaluationResult& result) {
-  std::vector<std::string> lines = result.protocol_text;
-  if (!has_dis_column(result)) return lines;
-  const std::regex raft("RAFT of [0-9]+ iterations");
-  for (std::string& line : lines) line = std::regex_replace(line, raft, "DIS");
-  return lines;
-}
-
 std::vector<MissingMetric> omitted_metrics(const EvaluationResult& result) {
   std::vector<MissingMetric> missing = result.missing;
-  if (!has_dis_column(result)) return missing;
+  if (std::ranges::count(result.metrics, kEwarpByDis, &MetricInfo::key) == 0) return missing;
   std::erase_if(missing, [](const MissingMetric& metric) { return metric.key == "ewarp"; });
   return missing;
 }

@@ -9,9 +9,11 @@
 #include <cmath>
 #include <iterator>
 #include <opencv2/core/version.hpp>
+#include <optional>
 #include <utility>
 
 #include "catalogue/install.h"
+#include "core/files/sha256.h"
 #include "core/files/utf8_name.h"
 #include "core/full_float32.h"
 #include "core/gpu_memory.h"
@@ -25,7 +27,9 @@
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
 #include "eval/pair_check.h"
+#include "eval/results_json.h"
 #include "eval/weights.h"
+#include "media/identify_input.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
@@ -68,7 +72,8 @@ void report_missing_weights(const std::vector<std::string>& omitted, bool uses_d
 }
 
 /// Explains a PSNR that is infinite because some frames equal their reference.
-void note_infinite_psnr(const std::vector<Metric>& metrics, ClipResult& clip) {
+void note_infinite_psnr(const std::vector<Metric>& metrics, const SettingNames& names,
+                        ClipResult& clip) {
   for (const Metric& metric : metrics) {
     const MetricInfo& column = metric.columns.front();
     const auto curve = clip.per_frame.find(column.key);
@@ -78,10 +83,10 @@ void note_infinite_psnr(const std::vector<Metric>& metrics, ClipResult& clip) {
     if (equal == 0) continue;
     const std::string rest =
         finite.empty() ? "" : fmt::format("; the others average {:.2f} dB", mean_score(finite, -1));
-    clip.notes.push_back(fmt::format(
-        "{} is infinite because {} of {} frames equal the reference (often black "
-        "frames){}. Leave them out with --frames, or cap them at 80 dB with --protocol dove",
-        column.label, equal, curve->second.size(), rest));
+    clip.notes.push_back(
+        fmt::format("{} is infinite because {} of {} frames equal the reference (often black "
+                    "frames){}. Leave them out with {}, or cap them at 80 dB with {} dove",
+                    column.label, equal, curve->second.size(), rest, names.frames, names.protocol));
   }
 }
 
@@ -90,6 +95,22 @@ std::string cache_key(const ClipPair& pair, const EvaluationOptions& options,
   const int matrix = shared_matrix(pair, stream_options(options));
   return clip_key(pair, options, weights) + pairing_key(pair) +
          (matrix == 0 ? "" : fmt::format("matrix {}\n", matrix));
+}
+
+ClipIdentity identify_clip(const std::filesystem::path& path,
+                           const EvaluationOptions& options) try {
+  if (path.empty()) return {};
+  StreamOptions reading = stream_options(options);
+  reading.frames = {.end_frame = 1};
+  const std::optional<at::Tensor> frame = FrameStream(path, reading).next();
+  if (!frame) return {};
+  const at::Tensor bytes = to_bytes(*frame).contiguous();
+  return {
+      media::identify_input(path, options.frames).content(),
+      Sha256().add({static_cast<const char*>(bytes.const_data_ptr()), bytes.nbytes()}).finish()};
+} catch (const Error& error) {
+  if (error.code() != ExitCode::unreadable_input) throw;
+  return {};  // The scores do not need the LQ clip.
 }
 
 /// Keeps the first few warnings about clips, and logs them.
@@ -122,7 +143,7 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
         std::ranges::copy(check_pair(pair, options, *kept).warnings, warn_later);
         log::info("{}: already done", pair.name);
         ++evaluation.reused;
-        note_infinite_psnr(metrics, *kept);
+        note_infinite_psnr(metrics, options.names, *kept);
         return *kept;
       }
       log::info("{}: {} against {}", pair.name, pair.output.string(),
@@ -131,7 +152,7 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
       std::ranges::copy(warnings, warn_later);
       if (!outcome.is_failure()) store.save(result, key);
       record_outcome(outcome, evaluation);
-      note_infinite_psnr(metrics, result);
+      note_infinite_psnr(metrics, options.names, result);
       for (const auto& note : result.notes) log::info("{}: {}", pair.name, note);
       return result;
     }
@@ -195,10 +216,13 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   auto& result = evaluation.result;
   result.method = utf8_name(options.method);
   result.protocol = options.protocol.name;
-  for (const auto& [what, which] : protocol_lines(options.protocol)) {
-    result.protocol_text.push_back(fmt::format("{}: {}", what, which));
+  result.settings = options.protocol;
+  result.frames = options.frames;
+  result.deviations = deviations(options.protocol);
+  if (options.frames != media::FrameRange()) {
+    result.deviations.push_back(fmt::format("frames {} only", frame_range_text(options.frames)));
   }
-  result.deviations = options.deviations;
+  if (!options.checked_weights) result.deviations.emplace_back("weight files not checked by hash");
 
   const bool references = std::any_of(pairs.begin(), pairs.end(),
                                       [](const auto& pair) { return !pair.reference.empty(); });
@@ -217,11 +241,16 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     record_outcome(outcome, evaluation);
     if (outcome.kind != MetricOutcome::Kind::done) {
       const std::string& problem = outcome.reason;
-      result.missing.push_back({name, problem});
-      if (name == "ewarp" && dis_replaces_raft) continue;
       const bool applies = references || !metric.needs_reference;
+      const auto is_absent = [&](const auto& file) {
+        return weights.absent().contains(file.entry);
+      };
+      result.missing.push_back({name, problem,
+                                applies && outcome.kind == MetricOutcome::Kind::refused &&
+                                    std::ranges::any_of(metric.files, is_absent)});
+      if (name == "ewarp" && dis_replaces_raft) continue;
       lacks_weights = lacks_weights || (applies && outcome.kind == MetricOutcome::Kind::refused);
-      if (problem.starts_with(kRunOasisModels)) {
+      if (result.missing.back().can_be_installed) {
         without_weights.push_back(name);
       } else {
         log::info("{}: not computed: {}", name, problem);
@@ -236,6 +265,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     }
     result.metrics.insert(result.metrics.end(), metric.columns.begin(), metric.columns.end());
     used.metrics.push_back(name);
+    if (name == kEwarpByDis) result.settings.ewarp_dis = true;
     metrics.push_back(std::move(metric));
   }
   if (options.warn_of_missing_weights) {
@@ -268,6 +298,8 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     clip.name = utf8_name(pair.name);
     clip.input = pair.input;
     if (clip.error.empty()) {
+      clip.reference_identity = identify_clip(pair.reference, options);
+      clip.input_identity = identify_clip(pair.input, options);
       log::info("[{}/{}] {}: {} frames: {}", result.clips.size(), pairs.size(), clip.name,
                 clip.frames, scores_line(result, clip));
     }

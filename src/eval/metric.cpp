@@ -118,7 +118,7 @@ std::vector<std::string> known_metrics() {
   return names;
 }
 
-std::vector<std::string> select_metrics(const std::string& list) {
+std::vector<std::string> select_metrics(const std::string& list, const std::string& option) {
   const auto known = known_metrics();
   if (config::small_letters(list) == "all") return known;
   std::set<std::string> wanted;
@@ -132,9 +132,9 @@ std::vector<std::string> select_metrics(const std::string& list) {
         std::find(known.begin(), known.end(), word) == known.end()) {
       const std::string near = config::nearest_name(word, known);
       throw Error(ExitCode::usage,
-                  fmt::format("--metrics: unknown metric \"{}\"{}; choose from {}, or iqa:NAME for "
+                  fmt::format("{}: unknown metric \"{}\"{}; choose from {}, or iqa:NAME for "
                               "a metric of IQA-PyTorch",
-                              word, near.empty() ? "" : "; did you mean " + near + "?",
+                              option, word, near.empty() ? "" : "; did you mean " + near + "?",
                               fmt::join(known, ", ")));
     }
     wanted.insert(word);
@@ -146,7 +146,7 @@ std::vector<std::string> select_metrics(const std::string& list) {
   for (const std::string& name : wanted) {
     if (name.starts_with(kIqaPrefix)) selected.push_back(name);
   }
-  if (selected.empty()) throw Error(ExitCode::usage, "--metrics: the list is empty");
+  if (selected.empty()) throw Error(ExitCode::usage, option + ": the list is empty");
   return selected;
 }
 

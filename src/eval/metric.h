@@ -96,7 +96,8 @@ std::vector<std::string> known_metrics();
 
 /// "psnr_rgb,lpips", "all" (every one) or "" (the usual ones) to names in the order of the tables.
 /// `psnr` stands for `psnr_rgb`, `ssim` for `ssim_y`, as in DOVE's scripts. Throws `oasis::Error`
-/// (usage) for an unknown name, with the nearest known one.
-std::vector<std::string> select_metrics(const std::string& list);
+/// (usage) that names `option` for an unknown name, with the nearest known one.
+std::vector<std::string> select_metrics(const std::string& list,
+                                        const std::string& option = "--metrics");
 
 }  // namespace oasis::eval

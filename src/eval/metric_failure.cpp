@@ -14,7 +14,7 @@ MetricOutcome classify_failure(const std::exception& thrown) {
   const auto* error = dynamic_cast<const Error*>(&thrown);
   if (error != nullptr ? error->code() == ExitCode::out_of_memory : is_out_of_memory(thrown)) {
     return {out_of_memory,
-            "not enough memory; free some, or choose another --device or fewer --metrics"};
+            "not enough memory; free some, or choose another --device or fewer metrics"};
   }
   const std::string text = thrown.what();
   if (error == nullptr) return {failed, text.substr(0, text.find('\n'))};
@@ -26,7 +26,7 @@ MetricOutcome report_load_failure(const std::string& metric, const std::exceptio
   using enum MetricOutcome::Kind;
   MetricOutcome outcome = classify_failure(thrown);
   if (outcome.kind == misused) {
-    throw Error(ExitCode::usage, fmt::format("--metrics {}: {}", metric, outcome.reason));
+    throw Error(ExitCode::usage, fmt::format("the metric {}: {}", metric, outcome.reason));
   }
   if (outcome.kind == refused) outcome.kind = wrong_weights;  // They are the loader's only input.
   if (outcome.is_failure()) log::error("cannot load {}: {}", metric, outcome.reason);

@@ -33,7 +33,7 @@ std::vector<std::string> describe_misalignment(const ClipPair& pair,
     found.push_back(fmt::format(
         "{} shows its reference at {:.3g} times the scale, so the scores of a crop are "
         "meaningless: {}",
-        clip, fit.scale, fit.scale >= kMinEnlargement ? kInputAsReference : "pass --align resize"));
+        clip, fit.scale, fit.scale >= kMinEnlargement ? kInputAsReference : options.names.resize));
   }
   if (fit.offset != 0) {
     const char* const own = options.checked == CheckedClips::inputs ? "LQ clip" : "output";
@@ -51,10 +51,9 @@ std::vector<std::string> describe_misalignment(const ClipPair& pair,
   }
   if (fit.other_crop) {
     found.push_back(fmt::format(
-        "{} is compared with the {} of its reference, but fits the {} clearly better: pass "
-        "--align {}",
-        clip, centred ? "centre" : "top left", centred ? "top left" : "centre",
-        centred ? "crop" : "centre"));
+        "{} is compared with the {} of its reference, but fits the {} clearly better: {}", clip,
+        centred ? "centre" : "top left", centred ? "top left" : "centre",
+        centred ? options.names.crop : options.names.centre));
   }
   return found;
 }
@@ -74,7 +73,8 @@ std::vector<std::string> check_alignment(ClipPair pair, const EvaluationOptions&
   // length, so the frames are counted.
   if (size == frame_size(pair.reference) && match_frames(pair, {}).difference.empty()) return found;
   throw Error(ExitCode::unreadable_input,
-              fmt::format("not scored without an explicit --align: {}", fmt::join(found, "; ")));
+              fmt::format("not scored without {}: {}", options.names.no_alignment_check,
+                          fmt::join(found, "; ")));
 }
 
 PairCheck check_pair(const ClipPair& pair, const EvaluationOptions& options,

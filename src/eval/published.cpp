@@ -103,9 +103,7 @@ std::string describe_other_clip_count(const EvaluationResult& result) {
 
 void fit_published_rows(EvaluationResult& result) {
   // Without antialiasing, the column "dover" is already the one that the papers report.
-  const bool antialiased = std::ranges::any_of(result.protocol_text, [](const std::string& line) {
-    return line.starts_with("DOVER: antialiasing on");
-  });
+  const bool antialiased = result.settings.dover_antialias;
   const auto move_dover = [](auto& by_metric) {
     if (const auto dover = by_metric.extract("dover"))
       by_metric[kDoverNoAntialias] = dover.mapped();

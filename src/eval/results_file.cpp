@@ -6,10 +6,12 @@
 #include <cmath>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "core/files/json_file.h"
 #include "eval/display_text.h"
 #include "eval/means.h"
+#include "eval/older_results.h"
 #include "eval/results_json.h"
 #include "eval/sets/set_results.h"
 #include "oasis/core/error.h"
@@ -37,10 +39,12 @@ OASIS_JSON_FIELDS(PublishedRow, method, set, values, warnings, source)
 OASIS_JSON_FIELDS(Picture, uri, width, height)
 OASIS_JSON_FIELDS(FramePictures, frame, why, output, reference, bicubic)
 OASIS_JSON_FIELDS(ClipPictures, frames, slice_output, slice_reference)
+OASIS_JSON_FIELDS(ClipIdentity, files, first_frame)
 OASIS_JSON_FIELDS(ClipResult, name, output, reference, error, frames, width, height, fps, scores,
-                  notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures, input)
-OASIS_JSON_FIELDS(EvaluationResult, method, protocol, protocol_text, deviations, versions, metrics,
-                  missing, means, clips, published, warnings, mean_clips)
+                  notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures, input,
+                  reference_identity, input_identity, is_cropped)
+OASIS_JSON_FIELDS(EvaluationResult, method, protocol, deviations, versions, metrics, missing, means,
+                  clips, published, warnings, mean_clips, has_other_lq, is_deflickered)
 
 namespace {
 
@@ -56,7 +60,15 @@ void read_numbers(Json& json) {
 }
 
 Json result_json(const EvaluationResult& result, bool with_pictures) {
-  Json json = {{"format", kFormat}, {"count", 0}};
+  Json json = {{"format", kFormat}, {"count", 0}, {"method", result.method}};
+  json["settings"] = protocol_settings(result.settings);
+  json["overridden"] = result.settings.overridden;
+  for (const ProtocolLine& line : protocol_lines(result.settings)) {
+    json["protocol_text"].push_back(line.text());
+  }
+  json["frames"] = frame_range_text(result.frames);
+  json["step"] = result.step ? Json(*result.step) : Json();
+  json["is_downscaled"] = result.is_downscaled ? Json(*result.is_downscaled) : Json();
   json.update(Json(result));
   for (Json& clip : json["clips"]) {
     if (!clip["error"].get_ref<const std::string&>().empty()) {
@@ -84,12 +96,19 @@ EvaluationResult result_from(Json& json) {
       if (clip.contains(numbers)) read_numbers(clip[numbers]);
     }
   }
-  return json.get<EvaluationResult>();
+  auto result = json.get<EvaluationResult>();
+  result.settings = protocol_from(json.value("settings", ProtocolSettings()));
+  result.settings.overridden = json.value("overridden", ProtocolSettings());
+  result.frames = media::parse_frame_range(json.value("frames", ":"));
+  if (!json["step"].is_null()) result.step = json["step"].get<std::int64_t>();
+  const Json& downscaled = json["is_downscaled"];
+  result.is_downscaled =
+      downscaled.is_null() ? std::nullopt : std::optional(downscaled.get<bool>());
+  return result;
 }
 
 // Rewords the JSON of one result for an HTML report.
 void reword_for_page(const EvaluationResult& source, Json& result) {
-  result["protocol_text"] = applied_protocol(source);
   result["missing"] = omitted_metrics(source);
   const auto reword = [](Json& text) { text = display_text(text.get<std::string>()); };
   for (Json& line : result["protocol_text"]) reword(line);
@@ -116,6 +135,11 @@ void spell_numbers(Json& json) {
   } else if (json.is_structured()) {
     for (Json& value : json) spell_numbers(value);
   }
+}
+
+std::string frame_range_text(const media::FrameRange& range) {
+  const bool is_open = range.end_frame == media::FrameRange().end_frame;
+  return fmt::format("{}:{}", range.first_frame, is_open ? "" : fmt::to_string(range.end_frame));
 }
 
 std::string json_text(const Json& json) {
@@ -200,6 +224,7 @@ EvaluationResult read_results(const std::filesystem::path& file) {
       throw Error(ExitCode::unreadable_input,
                   fmt::format("{} is not a results file of oasis-eval --json", file.string()));
     }
+    if (!json.contains("settings")) add_fields_to_older_result(json, file);
     EvaluationResult result = result_from(json);
     if (json.contains("mean_clips")) return result;
     // Releases up to 0.9.0 did not count the clips of a mean, and took pyiqa's wrong direction of
@@ -213,6 +238,9 @@ EvaluationResult read_results(const std::filesystem::path& file) {
     throw incomplete();
   } catch (const Json::exception&) {
     throw incomplete();
+  } catch (const Error& error) {
+    if (error.code() != ExitCode::usage) throw;
+    throw Error(ExitCode::unreadable_input, fmt::format("{}: {}", file.string(), error.what()));
   }
 }
 

@@ -18,6 +18,9 @@ nlohmann::ordered_json differences_json(const std::vector<PairedDifference>& dif
 /// Replaces the numbers that JSON does not have by the texts "inf", "-inf" and "nan".
 void spell_numbers(nlohmann::ordered_json& json);
 
+/// Formats a range as `--frames` takes it: "5:13", or "0:" for all frames.
+std::string frame_range_text(const media::FrameRange& range);
+
 /// Formats JSON as the results files have it.
 std::string json_text(const nlohmann::ordered_json& json);
 

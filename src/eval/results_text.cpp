@@ -4,16 +4,13 @@
 
 #include <algorithm>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include "core/table.h"
-#include "eval/compare/comparability.h"
 #include "eval/display_text.h"
 #include "eval/means.h"
 #include "eval/metric.h"
 #include "eval/sets/set_results.h"
-#include "eval/weights.h"
 #include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
@@ -104,17 +101,12 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
   return distinct_columns(published.empty() ? measured : published);
 }
 
-/// Whether a protocol line or a deviation from it, "SETTING: VALUE", affects a score of `result`.
-bool affects_scores(const std::string& choice, const EvaluationResult& result) {
-  if (const std::string_view prefix = metrics_of_setting(choice); !prefix.empty()) {
-    return std::ranges::any_of(result.means,
-                               [&](const auto& mean) { return mean.first.starts_with(prefix); });
-  }
-  const bool concerns_pairs = choice.starts_with("pairs:") || choice.starts_with("border:") ||
-                              choice.starts_with("sizes and lengths:");
-  return !concerns_pairs || std::ranges::any_of(result.clips, [](const ClipResult& clip) {
-    return !clip.reference.empty();
-  });
+/// Whether `line` has had a part in the scores of `result`.
+bool is_relevant(const ProtocolLine& line, const EvaluationResult& result) {
+  const auto has_reference = [](const ClipResult& clip) { return !clip.reference.empty(); };
+  if (line.needs_reference && std::ranges::none_of(result.clips, has_reference)) return false;
+  return line.metrics.empty() ||
+         std::ranges::any_of(result.means, [&](auto& mean) { return line.affects(mean.first); });
 }
 
 std::string dover_note(const EvaluationResult& result) {
@@ -123,11 +115,10 @@ std::string dover_note(const EvaluationResult& result) {
 
 std::string protocol_summary(const EvaluationResult& result) {
   std::string text = fmt::format("Protocol {}\n", result.protocol);
-  for (const auto& choice : applied_protocol(result)) {
-    if (affects_scores(choice, result)) text += fmt::format("  {}\n", display_text(choice));
+  for (const ProtocolLine& line : protocol_lines(result.settings)) {
+    if (is_relevant(line, result)) text += fmt::format("  {}\n", display_text(line.text()));
   }
   for (const auto& choice : result.deviations) {
-    if (!affects_scores(choice, result)) continue;
     text += fmt::format("deviation from the protocol: {}\n", display_text(choice));
   }
   return text;
@@ -220,7 +211,7 @@ std::string to_text(const EvaluationResult& result, std::size_t width) {
   rows.push_back(mean_line(fmt::format("mean of {}", rows.size() - 1), result, columns,
                            result.method, remarks));
   for (const auto& metric : omitted_metrics(result)) {
-    if (metric.reason.starts_with(kRunOasisModels)) continue;  // `evaluate` has warned of these
+    if (metric.can_be_installed) continue;  // `evaluate` has warned of these
     remarks += fmt::format("{}: not computed: {}\n", metric.key, metric.reason);
   }
   return fmt::format("{}{}{}\nScores {}{}", protocol_summary(result), remarks,

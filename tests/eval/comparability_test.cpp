@@ -3,7 +3,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "eval/compare/stored_protocol.h"
 #include "eval/comparison.h"
 #include "oasis/core/error.h"
 #include "stored_runs.h"
@@ -57,7 +56,7 @@ TEST_F(Comparability, OtherFramesOrCropsNeedAlignAndMarkTheSmallerOne) {
   std::vector others(3, scores({21}));
   others[0].clips[0].frames = 5;
   others[1].clips[0].width = 32;
-  others[2].deviations = {"frames 5:13 only"};
+  others[2].frames = {5, 13};
   for (const EvaluationResult& other : others) {
     EXPECT_THAT([&] { against_dove(other); }, ThrowsMessage<Error>(HasSubstr("pass --align")));
   }
@@ -66,21 +65,6 @@ TEST_F(Comparability, OtherFramesOrCropsNeedAlignAndMarkTheSmallerOne) {
   write_run("ours", "", {{"A", scores({20})}});
   ASSERT_EQ(run("--compare ours flash=flash.json --align centre --table t.md"), 0) << said();
   EXPECT_THAT(read_file("t.md"), HasSubstr("| ours | flash\\* |"));
-}
-
-TEST_F(Comparability, AProtocolIsRecoveredFromItsStoredLines) {
-  for (const Protocol& protocol :
-       {load_protocol("dove"), load_protocol("plain"),
-        load_protocol("dove",
-                      {"frames.border=3", "frames.centred=true", "psnr.y=dove_y", "ssim.y=rgb",
-                       "dover.sampling=centre", "ewarp.flow=dis", "ewarp.mode=evalcrafter_255"}),
-        load_protocol("plain",
-                      {"frames.align=resize", "psnr.y=rgb", "ssim.y=dove_y", "dover.seed=7",
-                       "dover.repeats=3", "ewarp.iterations=12", "luma_pulse.periods=[4,2.5]",
-                       "luma_pulse.static_threshold=1.5"})}) {
-    EXPECT_EQ(protocol_lines(stored_protocol_with_alignment(scores({20}, protocol))),
-              protocol_lines(protocol));
-  }
 }
 
 TEST_F(Comparability, ClipsBesideStoredScoresGetTheirProtocol) {

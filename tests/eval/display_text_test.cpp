@@ -18,12 +18,9 @@ TEST_F(EvalTest, ProtocolIsRewordedForDisplayButNotInJson) {
   using ::testing::HasSubstr;
   const Protocol used = load_protocol("dove", {"ewarp.flow=dis"});
   EvaluationResult result;
-  for (const auto& [setting, value] : protocol_lines(used)) {
-    result.protocol_text.push_back(setting + ": ");
-    result.protocol_text.back() += value;
-  }
+  result.settings = used;
   result.means = {{"lpips", 0.2}, {"ewarp_dis", 1.0}};
-  result.deviations = deviations(load_protocol("dove"), used);
+  result.deviations = deviations(used);
   write_page(result, folder_ / "page.html");
   const std::string page = test::read_file(folder_ / "page.html");
 

@@ -121,10 +121,6 @@ inline EvaluationResult evaluation(const fs::path& folder, const Size& size = {}
   EvaluationResult result;
   result.method = method;
   result.protocol = "dove";
-  result.protocol_text = {"crop: none", "colour of PSNR: RGB, all channels pooled",
-                          "pairing: by file stem, top-left common size",
-                          "aggregation: mean of frames, rounded to 4 decimals, mean of clips",
-                          "Identical frames give 80 dB."};
   result.deviations = {"--align resize: the protocol crops"};
   result.versions = {
       {"oasis", "0.1.0"},

@@ -63,10 +63,9 @@ TEST_F(EvalTest, WrongValueIsRefusedWithItsLine) {
 }
 
 TEST_F(EvalTest, DeviationsAreTheLinesThatDiffer) {
-  const auto published = load_protocol("dove");
-  EXPECT_THAT(deviations(published, published), ElementsAre());
+  EXPECT_THAT(deviations(load_protocol("dove", {"frames.border=0"})), ElementsAre());
   const auto used = load_protocol("dove", {"frames.border=4", "ewarp.flow=dis"});
-  EXPECT_THAT(deviations(published, used),
+  EXPECT_THAT(deviations(used),
               ElementsAre(HasSubstr("border: 4 pixels"), HasSubstr("E_warp: evalcrafter, flow by "
                                                                    "DIS")));
 }

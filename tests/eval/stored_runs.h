@@ -24,9 +24,8 @@ class StoredRuns : public EvalTest {
     EvaluationResult result;
     result.method = "run step 40";
     result.protocol = protocol.name;
-    for (const auto& [what, which] : protocol_lines(protocol)) {
-      result.protocol_text.push_back(fmt::format("{}: {}", what, which));
-    }
+    result.settings = protocol;
+    result.step = 40;
     for (const char* name : {"psnr_rgb", "lpips"}) {
       result.metrics.push_back(metric_named(name, protocol).columns.front());
       result.mean_clips[name] = std::ssize(psnr);

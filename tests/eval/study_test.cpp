@@ -252,8 +252,8 @@ TEST_F(StoredRuns, PublishedValuesJoinTheTableOnlyIfTheyAreComparable) {
   EXPECT_THAT(table(partial), AllOf(HasSubstr("0.2452"), Not(HasSubstr("25.63"))));
   std::vector others(3, scores(ten));
   others[0] = scores({25.5});
-  others[1].deviations = {"frames 0:8 only"};
-  others[2].warnings = {"the published rows are not comparable: they were measured elsewhere"};
+  others[1].frames = {0, 8};
+  others[2].has_other_lq = true;
   for (const EvaluationResult& other : others) {
     EXPECT_THAT(table(other), AllOf(HasSubstr("not comparable"), Not(HasSubstr("†"))));
   }

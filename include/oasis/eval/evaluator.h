@@ -19,14 +19,31 @@ namespace oasis::eval {
 enum class CheckedClips : std::uint8_t {
   outputs,
   inputs,  ///< The LQ clip, resized to the size of the output that was upscaled from it.
-  none,
+  none,    ///< Nor does `kMaxProtocolCut` apply.
+};
+
+/// How messages name the settings that the user can change. The defaults are oasis-eval's options.
+struct SettingNames {
+  const char* datasets = "--dataset";
+  const char* metrics = "--metrics";
+  const char* protocol = "--protocol";
+  const char* frames = "--frames";
+  const char* no_content_check = "--no-check-content";
+  const char* no_alignment_check = "an explicit --align";
+  // These give the advice to align pairs in some way.
+  const char* crop = "pass --align crop";
+  const char* centre = "pass --align centre";
+  const char* resize = "pass --align resize";
+  const char* other_size =
+      "pass --align crop, --align resize or, for outputs cropped at the centre, --align centre,";
+  /// The advice to lift `kMaxProtocolCut`. If it is null, `crop` or `resize` lifts it.
+  const char* no_length_limit = nullptr;
 };
 
 /// What to measure, and how.
 struct EvaluationOptions {
   std::string method;                   ///< name in tables
   Protocol protocol;                    ///< as used, options of the user applied
-  std::vector<std::string> deviations;  ///< of it from the published one, for the result
   std::vector<std::string> metrics;     ///< of the catalogue
   media::FrameRange frames;             ///< of each clip
   std::filesystem::path weights;        ///< folder, may be empty
@@ -46,6 +63,7 @@ struct EvaluationOptions {
   /// then fails if the guess for its reference seems wrong.
   bool is_default_protocol = false;
   bool requires_weights = false;  ///< A metric without weights sets `Evaluation::failure`.
+  SettingNames names = {};
 };
 
 /// What came of it.

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "oasis/metrics/ewarp.h"
@@ -29,6 +29,9 @@ enum class UntaggedMatrix {
 inline constexpr std::int64_t kMaxProtocolCrop = 16;
 /// The most frames that a protocol file may leave out of an output or its reference.
 inline constexpr std::int64_t kMaxProtocolCut = 16;
+
+/// Values in YAML, by their keys in a protocol file: "frames.border" is "4".
+using ProtocolSettings = std::map<std::string, std::string>;
 
 /// Everything that a table of scores depends on besides the clips: `configs/protocols/*.yaml`.
 struct Protocol {
@@ -64,22 +67,45 @@ struct Protocol {
   /// also refuses sizes that differ by more than `kMaxProtocolCrop`. `load_protocol` sets this if
   /// the file asks for `crop` or `resize`, unless `changes` sets "frames.align".
   bool limited_crop = false;
+  /// The protocol's own values of the settings that `changes` have replaced.
+  ProtocolSettings overridden;
 };
 
 /// A protocol by its name (`dove`, `plain`) or its file; "frames.border=4" in `changes` stands in
-/// place of the file's value. Throws `oasis::Error` (usage) for an unknown name, and with file and
-/// line for an unknown key or a wrong value.
+/// place of the file's value. Throws `oasis::Error` (usage) with `option` for an unknown name, and
+/// with file and line for an unknown key or a wrong value.
 Protocol load_protocol(const std::string& name_or_file,
+                       const std::vector<std::string>& changes = {},
+                       const std::string& option = "--protocol");
+
+/// Every setting of `protocol`, with its value in use.
+ProtocolSettings protocol_settings(const Protocol& protocol);
+
+/// The inverse, with `changes` as for `load_protocol`. Missing settings are those of `plain`.
+Protocol protocol_from(const ProtocolSettings& settings,
                        const std::vector<std::string>& changes = {});
 
 /// Where the shipped `configs/<part>` lies, found from the program's place. Throws `oasis::Error`.
 std::filesystem::path configs_folder(const std::string& part);
 
-/// The fixed choices: (what, which), in a fixed order, for reading by people.
-std::vector<std::pair<std::string, std::string>> protocol_lines(const Protocol& protocol);
+/// One choice of a protocol, described for people.
+struct ProtocolLine {
+  std::string what, which;
+  /// It can change the scores of given frames for the metrics whose keys begin with one of these.
+  std::vector<std::string> metrics = {};
+  bool needs_reference = false;
 
-/// The choices in which `used` differs from `published`: "sizes and lengths: crop (protocol: ...)".
-std::vector<std::string> deviations(const Protocol& published, const Protocol& used);
+  std::string text() const { return what + ": " + which; }
+  bool affects(const std::string& metric) const;
+};
+
+/// The choices of `protocol`, in a fixed order. The identities of test sets and cached scores hash
+/// these lines. So never reword one, and add the line of a new setting only for other values than
+/// its default.
+std::vector<ProtocolLine> protocol_lines(const Protocol& protocol);
+
+/// The lines that `changes` have altered: "sizes and lengths: crop (protocol: ...)".
+std::vector<std::string> deviations(const Protocol& used);
 
 /// Rounded as the protocol says; infinities and NaN stay.
 double round_score(double value, int decimals);

@@ -3,8 +3,12 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "oasis/eval/protocol.h"
+#include "oasis/media/frame_range.h"
 
 namespace oasis::eval {
 
@@ -22,6 +26,7 @@ struct MetricInfo {
 struct MissingMetric {
   std::string key;
   std::string reason;
+  bool can_be_installed = false;  ///< It lacks only weights that oasis-models has.
 };
 
 /// An encoded picture.
@@ -46,6 +51,12 @@ struct ClipPictures {
   Picture slice_reference;
 };
 
+/// Tells a clip from others of its name. A hash is empty if it is not known.
+struct ClipIdentity {
+  std::string files;        ///< The hash of its files, which a moved clip keeps.
+  std::string first_frame;  ///< The hash of its first decoded frame, which a lossless copy keeps.
+};
+
 /// Scores of one clip.
 struct ClipResult {
   std::string name;
@@ -63,6 +74,8 @@ struct ClipResult {
   std::string error;               ///< not empty: the clip failed, and why
   ClipPictures pictures;
   std::filesystem::path input = {};  ///< the low-quality clip; empty if it is not known
+  ClipIdentity reference_identity = {}, input_identity = {};
+  bool is_cropped = false;  ///< The output and the reference were cropped to a common size.
 };
 
 /// A row of a published table.
@@ -78,7 +91,7 @@ struct PublishedRow {
 struct EvaluationResult {
   std::string method;                           ///< name of the outputs' folder, or --name
   std::string protocol;                         ///< "dove"
-  std::vector<std::string> protocol_text;       ///< its fixed choices, one a line
+  Protocol settings;                            ///< only the settings, as they were applied
   std::vector<std::string> deviations;          ///< options that differ from the protocol
   std::map<std::string, std::string> versions;  ///< "oasis", "torch", weight files with hashes
   std::vector<MetricInfo> metrics;
@@ -90,6 +103,12 @@ struct EvaluationResult {
       {};  ///< about the test set, such as pairs that look different
   /// The number of clips behind each of `means`. A metric can lack a score for some clips.
   std::map<std::string, std::int64_t> mean_clips = {};
+  media::FrameRange frames = {};          ///< that were scored of each clip
+  std::optional<std::int64_t> step = {};  ///< the training step of the model, if it is known
+  /// Whether the model ran on a downscaled copy of the LQ clips. Older results may not say.
+  std::optional<bool> is_downscaled = false;
+  bool has_other_lq = false;    ///< The LQ clips are not those of the `published` rows.
+  bool is_deflickered = false;  ///< An earlier release passed the outputs through the stabiliser.
 };
 
 /// One method against the first, clip by clip.

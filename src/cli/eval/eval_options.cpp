@@ -361,12 +361,8 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
     log::info("protocol {}; default metrics: {}", given.protocol,
               fmt::join(evaluation.metrics, ", "));
   }
-  if (!given.frames.empty()) {
-    evaluation.frames = media::parse_frame_range(given.frames);
-    evaluation.deviations.push_back(fmt::format("frames {} only", given.frames));
-  }
+  if (!given.frames.empty()) evaluation.frames = media::parse_frame_range(given.frames);
   evaluation.checked_weights = !given.unchecked;
-  if (given.unchecked) evaluation.deviations.push_back("weight files not checked by hash");
 }
 
 }  // namespace
@@ -405,14 +401,11 @@ EvalMode parse_eval_options(int argc, char** argv, EvalOptions& options) {
   evaluation.protocol = stored ? eval::stored_protocol(*stored, given.changes)
                                : eval::load_protocol(given.protocol, given.changes);
   if (stored) {
-    if (given.frames.empty()) given.frames = eval::stored_range_text(*stored);
+    evaluation.frames = stored->frames;
     if (given.metrics.empty())
       given.metrics = fmt::format("{}", fmt::join(eval::stored_metrics(*stored), ","));
     log::info("clips are scored with the protocol of the stored scores, {}", stored->protocol);
   }
-  evaluation.deviations = eval::deviations(
-      stored ? eval::stored_protocol(*stored) : eval::load_protocol(given.protocol),
-      evaluation.protocol);
   evaluation.metrics = eval::select_metrics(given.metrics);
   evaluation.download_iqa_weights = options.download && app.count("--offline") == 0;
   if (mode != EvalMode::download) resolve_scoring(app, given, upscales, options);

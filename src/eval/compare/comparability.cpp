@@ -9,7 +9,6 @@
 #include <set>
 #include <utility>
 
-#include "eval/compare/stored_protocol.h"
 #include "eval/display_text.h"
 #include "eval/means.h"
 #include "eval/metric.h"
@@ -21,29 +20,16 @@
 namespace oasis::eval {
 namespace {
 
-/// Whether the protocol line can change the score `key` of given frames. Alignment selects the
-/// frames, and rounding changes only the last digit.
-bool is_setting_of(const std::string& line, const std::string& key) {
-  if (const std::string_view prefix = metrics_of_setting(line); !prefix.empty()) {
-    return key.starts_with(prefix);
-  }
-  if (line.starts_with("border:")) {
-    return std::ranges::any_of(std::vector{"psnr", "ssim", "lpips", "dists", "iqa:"},
-                               [&](const char* prefix) { return key.starts_with(prefix); });
-  }
-  return line.starts_with("frames:") || line.starts_with("files without a colour matrix:");
-}
-
-/// Returns the protocol lines that affect the metric `key`, and a line for each weight file.
-std::vector<std::string> settings_of(const EvaluationResult& result, const std::string& key) {
+/// Returns the protocol's choices that affect the metric `key`, and one for each weight file.
+std::vector<ProtocolLine> settings_of(const EvaluationResult& result, const std::string& key) {
   static const std::vector<Metric> metrics = all_metrics({});
-  std::vector<std::string> lines = applied_protocol(result);
-  std::erase_if(lines, [&](const std::string& line) { return !is_setting_of(line, key); });
+  std::vector<ProtocolLine> lines = protocol_lines(result.settings);
+  std::erase_if(lines, [&](const ProtocolLine& line) { return !line.affects(key); });
   for (const Metric& metric : metrics) {
     if (std::ranges::count(metric.columns, key, &MetricInfo::key) == 0) continue;
     for (const WeightFile& file : metric.files) {
       for (const std::string& name : file.names) {
-        if (result.versions.contains(name)) lines.push_back(name + ": " + result.versions.at(name));
+        if (result.versions.contains(name)) lines.push_back({name, result.versions.at(name)});
       }
     }
   }
@@ -57,10 +43,10 @@ std::map<std::string, std::string> find_conflicts(const std::vector<EvaluationRe
   std::map<std::string, std::string> conflicts;
   for (const EvaluationResult& result : results) {
     for (const MetricInfo& metric : result.metrics) {
-      for (const std::string& line : settings_of(result, metric.key)) {
-        const NamedLine setting(metric.key, line.substr(0, line.find(':')));
+      for (const ProtocolLine& setting : settings_of(result, metric.key)) {
+        const std::string line = setting.text();
         const auto& [method, theirs] =
-            first_seen.try_emplace(setting, result.method, line).first->second;
+            first_seen.try_emplace({metric.key, setting.what}, result.method, line).first->second;
         if (line == theirs) continue;
         // A metric's own settings come later than the general ones, and explain more.
         conflicts[metric.key] = fmt::format("{} has \"{}\", but {} has \"{}\"", result.method,
@@ -87,54 +73,55 @@ struct ScoredExtent {
 };
 
 std::map<std::string, ScoredExtent> scored_extents(const EvaluationResult& result) {
-  const auto mentions = [](const std::vector<std::string>& lines, const char* text) {
-    return std::ranges::any_of(
-        lines, [&](const std::string& line) { return line.find(text) != std::string::npos; });
-  };
-  const std::int64_t first_frame = stored_range(result).first_frame;
-  const bool centred = mentions(result.protocol_text, "both have, the middle");
   std::map<std::string, ScoredExtent> extents;
   for (const ClipResult& clip : result.clips) {
     if (!clip.error.empty()) continue;
-    extents[clip.name] = {first_frame, clip.frames, clip.width, clip.height,
-                          centred && mentions(clip.notes, ": cropped to ")};
+    extents[clip.name] = {result.frames.first_frame, clip.frames, clip.width, clip.height,
+                          result.settings.centred && clip.is_cropped};
   }
   return extents;
 }
 
+/// The identity of a clip's reference or LQ input, and the method that has it, by clip and role.
+using KnownClips =
+    std::map<std::pair<std::string, std::string>, std::pair<ClipIdentity, std::string>>;
+
+/// Describes the first clip of `result` that is not the `known` one of its name, or returns an
+/// empty string. Adds the clips that are not known yet.
+std::string describe_other_clip(const EvaluationResult& result, KnownClips& known) {
+  std::string note;
+  for (const ClipResult& clip : result.clips) {
+    for (const auto& [role, own] : {std::pair{"ground truth", clip.reference_identity},
+                                    std::pair{"LQ input", clip.input_identity}}) {
+      if (own.first_frame.empty()) continue;
+      const auto& [theirs, method] =
+          known.try_emplace({clip.name, role}, own, result.method).first->second;
+      const bool has_same_files = !own.files.empty() && own.files == theirs.files;
+      if (has_same_files || own.first_frame == theirs.first_frame || !note.empty()) continue;
+      note = fmt::format("{} was scored on other clips than {} (the {} of {} differs)",
+                         result.method, method, role, clip.name);
+    }
+  }
+  return note;
+}
+
 /// Says why no published score is comparable with those of `result`, or returns an empty string.
 std::string describe_other_test(const EvaluationResult& result) {
-  for (const std::string& warning : result.warnings) {
-    if (warning.starts_with("the published rows are not comparable")) return warning;
-  }
   const char* reason = "";
-  if (!stored_range_text(result).empty()) reason = "was scored on only some frames";
-  if (std::ranges::count(result.deviations, "input downscaled") > 0) {
-    reason = "ran on downscaled input";
-  }
+  if (result.frames != media::FrameRange()) reason = "was scored on only some frames";
+  if (result.is_downscaled == true) reason = "ran on downscaled input";
+  if (result.has_other_lq) reason = "was scored on a set that does not have DOVE's layout";
   if (*reason == '\0') return {};
   return fmt::format("the published rows are not comparable: {} {}", result.method, reason);
 }
 
 }  // namespace
 
-std::string_view metrics_of_setting(std::string_view line) {
-  constexpr std::pair<std::string_view, std::string_view> kMetricSettings[] = {
-      {"PSNR:", "psnr"},     {"PSNR-Y:", "psnr_y"}, {"SSIM:", "ssim"},
-      {"SSIM-Y:", "ssim_y"}, {"LPIPS:", "lpips"},   {"CLIP-IQA:", "clipiqa"},
-      {"DOVER:", "dover"},   {"E_warp:", "ewarp"},  {"luma pulse:", "luma_pulse"}};
-  for (const auto& [setting, prefix] : kMetricSettings) {
-    if (line.starts_with(setting)) return prefix;
-  }
-  return {};
-}
-
 bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b) {
-  const std::map<std::string, ScoredExtent> of_b = scored_extents(b);
-  return find_conflicts({a, b}).empty() &&
-         std::ranges::all_of(scored_extents(a), [&](const auto& clip) {
-           return !of_b.contains(clip.first) || of_b.at(clip.first) == clip.second;
-         });
+  const std::vector both = {a, b};
+  std::vector<std::string> notes;
+  find_other_frames(both, /*is_allowed=*/true, notes);
+  return notes.empty() && find_conflicts(both).empty();
 }
 
 void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
@@ -180,21 +167,25 @@ std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results
     }
   }
   std::vector<bool> differs;
+  KnownClips known;
   for (const EvaluationResult& result : results) {
+    std::string note = describe_other_clip(result, known);
     auto others = scored_extents(result);
     std::erase_if(others,
                   [&](const auto& clip) { return clip.second == largest[clip.first].first; });
-    differs.push_back(!others.empty());
-    if (others.empty()) continue;
-    const auto& [name, extent] = *others.begin();
-    const std::string note = fmt::format(
-        "{} was scored on other frames or crops than {} ({}: {} against {}{})", result.method,
-        largest[name].second, name, extent.text(), largest[name].first.text(),
-        others.size() > 1 ? fmt::format("; {} clips in all", others.size()) : "");
+    if (note.empty() && !others.empty()) {
+      const auto& [name, extent] = *others.begin();
+      note = fmt::format("{} was scored on other frames or crops than {} ({}: {} against {}{})",
+                         result.method, largest[name].second, name, extent.text(),
+                         largest[name].first.text(),
+                         others.size() > 1 ? fmt::format("; {} clips in all", others.size()) : "");
+    }
+    differs.push_back(!note.empty());
+    if (note.empty()) continue;
     if (!is_allowed) {
       throw Error(ExitCode::usage, note +
-                                       ". Score both on the same frames, or pass --align crop "
-                                       "or --align centre to compare them with a mark");
+                                       ". Score both on the same clips and frames, or pass --align "
+                                       "crop or --align centre to compare them with a mark");
     }
     notes.push_back(note);
   }
@@ -210,9 +201,7 @@ std::vector<PublishedRow> comparable_rows(std::vector<PublishedRow> published,
   both[0].method = "the paper";
   both[0].mean_clips = scored.front().mean_clips;
   both[0].published = std::move(published);
-  for (const auto& [what, which] : protocol_lines(load_protocol("dove"))) {
-    both[0].protocol_text.push_back(fmt::format("{}: {}", what, which));
-  }
+  both[0].settings = load_protocol("dove");
   std::string obstacle = describe_other_clip_count(both[0]);
   for (const EvaluationResult& result : scored) {
     if (obstacle.empty()) obstacle = describe_other_test(result);

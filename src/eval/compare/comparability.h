@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "oasis/eval/results.h"
@@ -9,12 +8,8 @@
 // Decides which scores may stand side by side.
 namespace oasis::eval {
 
-/// If the protocol line "SETTING: VALUE" is a setting of single metrics, returns the common
-/// beginning of their keys. Otherwise returns an empty string.
-std::string_view metrics_of_setting(std::string_view line);
-
-/// Whether two results have the same settings for their common metrics, and the same frames and
-/// crops of their common clips.
+/// Whether two results have the same settings for their common metrics, and the same content,
+/// frames and crops of their common clips.
 bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b);
 
 /// Removes each metric that two of `results` scored with different settings or weights, and names
@@ -23,8 +18,8 @@ void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                                std::vector<std::string>& notes);
 
 /// Returns for each result whether it covers less of some clip than another result does, or other
-/// frames of it, and says so in `notes`. Unless `is_allowed`, throws `oasis::Error` (usage)
-/// instead.
+/// frames of it, or has another reference or LQ input for it than an earlier result, and says so in
+/// `notes`. Unless `is_allowed`, throws `oasis::Error` (usage) instead.
 std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results, bool is_allowed,
                                     std::vector<std::string>& notes);
 

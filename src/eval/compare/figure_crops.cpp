@@ -12,7 +12,6 @@
 #include "core/interrupt.h"
 #include "core/short_list.h"
 #include "eval/clip_evaluation.h"
-#include "eval/compare/stored_protocol.h"
 #include "eval/frame_match.h"
 #include "eval/frame_stream.h"
 #include "eval/pair_check.h"
@@ -144,8 +143,8 @@ std::vector<FigureClip> list_figure_clips(const StudySet& set, const std::string
   StreamOptions reading;  // ends up as that of the first method
   for (std::size_t i = scored.size(); i-- > 0;) {
     EvaluationOptions options;
-    options.protocol = stored_protocol_with_alignment(set.methods[i]);
-    options.frames = stored_range(set.methods[i]);
+    options.protocol = set.methods[i].settings;
+    options.frames = set.methods[i].frames;
     options.checked = CheckedClips::none;
     pair.output = scored[i]->output;
     reading = stream_options(options);

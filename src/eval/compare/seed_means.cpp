@@ -23,6 +23,7 @@ EvaluationResult mean_over_seeds(std::span<EvaluationResult> seeds) {
     for (const ClipResult& clip : seed.clips) scores[clip.name] = clip.scores;
     for (ClipResult& clip : mean.clips) add_scores(clip.scores, scores[clip.name]);
     add_scores(mean.means, seed.means);
+    mean.is_deflickered = mean.is_deflickered || seed.is_deflickered;
   }
   const auto divide = [&](SeedMeans& sums) {
     for (auto& [key, sum] : sums) sum /= static_cast<double>(seeds.size());

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -41,6 +43,7 @@ void add_cautions(const TestSet& set, const std::string& shift, EvaluationResult
   for (const auto& text : summarise(set.findings, /*all=*/true)) result.warnings.push_back(text);
   if (!shift.empty()) notes.push_back(result.warnings.emplace_back(shift));
   if (set.has_dove_layout || result.published.empty()) return;
+  result.has_other_lq = true;
   notes.push_back(result.warnings.emplace_back(
       "the published rows are not comparable: they were measured on DOVE's LQ clips, and this set "
       "does not have DOVE's layout (GT or GT-Video, and LQ or LQ-Video)"));
@@ -49,9 +52,9 @@ void add_cautions(const TestSet& set, const std::string& shift, EvaluationResult
 
 }  // namespace
 
-std::vector<ListedSet> list_sets(const ModelEvaluation& job) {
+std::vector<ListedSet> list_sets(const ModelEvaluation& job, const SettingNames& names) {
   std::vector<ListedSet> sets;
-  for (const TestSet& set : find_test_sets(job.datasets, job.check_content)) {
+  for (const TestSet& set : find_test_sets(job.datasets, job.check_content, names)) {
     sets.push_back({set, rows_to_show(job, set), describe_shift(set.clips)});
     if (!sets.back().shift.empty()) log::warn("{}: {}", set.name, sets.back().shift);
   }
@@ -69,6 +72,7 @@ std::pair<SetResult, ExitCode> complete_set_result(const ListedSet& set, Upscale
     upscaled.notes.push_back(std::move(note));
   }
   add_cautions(set, set.shift, done.result, upscaled.notes);
+  done.result.is_downscaled = upscaled.downscaled;
   if (upscaled.downscaled && !done.result.published.empty()) {
     done.result.deviations.emplace_back("input downscaled");
     upscaled.notes.emplace_back(
@@ -91,13 +95,15 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
                 "the published rows");
   }
   prepare_iqa_metrics(options);  // Refuses now; other failures are counted when scoring meets them.
-  const std::vector<ListedSet> sets = list_sets(job);
+  const std::vector<ListedSet> sets = list_sets(job, options.names);
 
   std::vector<UpscaledSet> upscaled;
   infer::ModelRecord identity;
+  std::optional<std::int64_t> step;
   {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();
+    step = upscaler.step();
     set_other_results_aside(job.output, sets, identity);
     for (const TestSet& set : sets) {
       log::info("{}: input {}, ground truth {}", set.name, set.lq.string(),
@@ -114,6 +120,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     if (job.resume) options.clips = job.output / (sets[i].name + ".clips");
     auto [result, code] =
         complete_set_result(sets[i], upscaled[i], identity, evaluate(upscaled[i].pairs, options));
+    result.result.step = step;
     // The first set with ground truth has already reported all missing weight files.
     if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
     write_set_results(job.output, result);

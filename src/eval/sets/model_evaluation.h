@@ -30,7 +30,7 @@ struct ListedSet : TestSet {
 };
 
 /// Finds the sets of `job`, and warns of pairs that look wrong. Throws as `find_test_sets` does.
-std::vector<ListedSet> list_sets(const ModelEvaluation& job);
+std::vector<ListedSet> list_sets(const ModelEvaluation& job, const SettingNames& names);
 
 /// Adds the model's record, the published rows and all cautions to the scores of a set. Also
 /// returns the `metrics_exit_code`.

@@ -40,9 +40,10 @@ std::vector<Metric> available_metrics(const EvaluationOptions& options) {
     }
   }
   if (weights.absent().empty()) return metrics;
-  throw Error(ExitCode::usage,
-              fmt::format("--metrics: weights are missing: {}{}, or use --download-weights",
-                          kRunOasisModels, fmt::join(weights.absent(), " ")));
+  throw Error(
+      ExitCode::usage,
+      fmt::format("{}: weights are missing: {}{}, or use --download-weights", options.names.metrics,
+                  kRunOasisModels, fmt::join(weights.absent(), " ")));
 }
 
 /// All networks are loaded together, but only one of them runs at a time.
@@ -80,6 +81,15 @@ std::string find_changed_clip(const std::vector<InputIdentity>& files) {
     return listed.path().string() + " was changed or removed after this program started";
   }
   return {};
+}
+
+/// Returns the part of `Set::identity` that is not about the clips. Runs store that identity, so
+/// this text must not change.
+std::string describe_scoring(const EvaluationOptions& options) {
+  std::vector<std::pair<std::string, std::string>> lines;
+  for (const auto& line : protocol_lines(options.protocol))
+    lines.emplace_back(line.what, line.which);
+  return fmt::format("{}:{} {}", options.frames.first_frame, options.frames.end_frame, lines);
 }
 
 /// Decodes a clip up to the end of the frame range, and returns the number of those frames. Throws
@@ -126,36 +136,40 @@ std::string problem_of(const std::function<void()>& work) try {
 }  // namespace
 
 RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options,
-                                       bool checks_clips)
+                                       const std::function<bool(const std::string&)>& is_new)
     : job_(std::move(job)), options_(std::move(options)) {
-  job_.check_content = job_.check_content && checks_clips;
+  const SettingNames& names = options_.names;
   const std::vector<Metric> metrics = available_metrics(options_);
-  for (ListedSet& listed : list_sets(job_)) {
+  for (ListedSet& listed : list_sets(job_, names)) {
     Set& set = sets_.emplace_back(Set{std::move(listed)});
     set.metrics = metrics;
     std::erase_if(set.metrics,
                   [&](const Metric& m) { return m.needs_reference && set.gt.empty(); });
     if (set.metrics.empty()) {
       throw Error(ExitCode::usage, fmt::format("{} has no ground truth: add a metric that needs "
-                                               "none, such as clipiqa, to --metrics",
-                                               set.name));
+                                               "none, such as clipiqa, to {}",
+                                               set.name, names.metrics));
     }
     if (const std::string problem = first_problem(set.clips); !problem.empty()) {
-      throw Error(ExitCode::unreadable_input, "--dataset: " + problem);
+      throw Error(ExitCode::unreadable_input, fmt::format("{}: {}", names.datasets, problem));
     }
-    std::string facts = fmt::format("{}:{} {}", options_.frames.first_frame,
-                                    options_.frames.end_frame, protocol_lines(options_.protocol));
+    std::string facts = describe_scoring(options_);
     for (const ClipPair& clip : set.clips) {
       for (const std::filesystem::path& path : {clip.input, clip.reference}) {
         if (path.empty()) continue;
         facts += set.files.emplace_back(path, media::is_image_file).content();
         set.files.back().stamp();  // It is read on first use, which must be now.
       }
-      if (!checks_clips) continue;
-      frames_ += decode_clip(clip.input, stream_options(options_));
-      if (!clip.reference.empty()) decode_clip(clip.reference, stream_options(options_));
     }
     set.identity = short_hash(facts);
+    set.is_new = is_new(set.identity);
+    for (const ClipPair& clip : set.clips) {
+      const StreamOptions reading = stream_options(options_);
+      frames_ += set.is_new ? decode_clip(clip.input, reading)
+                            : std::min(FrameStream(clip.input, {}).info().frame_count,
+                                       reading.frames.end_frame);
+      if (set.is_new && !clip.reference.empty()) decode_clip(clip.reference, reading);
+    }
   }
 }
 
@@ -174,7 +188,7 @@ RepeatedEvaluation::Plan RepeatedEvaluation::plan(std::unique_ptr<model::ClipMod
     std::map<std::string, infer::MemoryPlan> largest;  // by layout
     for (const ClipPair& clip : set.clips) {
       const auto [plan, size, bytes] = upscaler.plan(clip);
-      check_input(clip, options_, size);
+      if (set.is_new) check_input(clip, options_, size);
       auto& kept = largest.try_emplace(plan.layout, plan).first->second;
       if (plan.need.device > kept.need.device) kept = plan;
       disk += set.sizes.emplace_back(bytes);
@@ -331,6 +345,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
   if (!joined.problem.empty()) {
     return {.problem = joined.problem, .is_clip_at_fault = joined.is_clip_at_fault};
   }
+  joined.evaluation.result.step = round.step;
   if (round.is_baseline) joined.evaluation.result.versions[kSetIdentityKey] = set.identity;
   const auto [scored, code] =
       complete_set_result(set, {{}, std::move(joined.notes), joined.downscaled},

@@ -34,6 +34,7 @@ class RepeatedEvaluation {
     std::vector<Metric> metrics = {};  ///< those that this set allows; they only describe columns
     std::vector<InputIdentity> files = {};
     std::vector<std::int64_t> sizes = {};  ///< the bytes of each upscaled clip, set by `plan`
+    bool is_new = true;                    ///< whether its clips are checked
   };
 
   struct Plan {
@@ -52,6 +53,7 @@ class RepeatedEvaluation {
     bool is_baseline = false;
     std::vector<std::size_t> sets = {};  ///< indices into `sets()`
     int processes = 1;
+    std::optional<std::int64_t> step = {};
   };
 
   struct Scores {
@@ -61,18 +63,20 @@ class RepeatedEvaluation {
     bool is_clip_at_fault = false;  ///< whether `problem` is that a clip cannot be read or scored
   };
 
-  /// Lists the clips, and checks the metrics' weights. With `checks_clips`, also decodes the clips.
-  /// Throws `oasis::Error` for anything that would keep a set from being scored. Of `job.model`,
-  /// the name is not used.
-  RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options, bool checks_clips);
+  /// Lists the clips, and checks the metrics' weights. Also decodes the clips of each set for whose
+  /// identity `is_new` holds. Throws `oasis::Error` for anything that would keep a set from being
+  /// scored. Of `job.model`, the name is not used.
+  RepeatedEvaluation(ModelEvaluation job, EvaluationOptions options,
+                     const std::function<bool(const std::string& identity)>& is_new);
 
   const std::vector<Set>& sets() const { return sets_; }
-  /// The number of frames that one round upscales for all sets; 0 without `checks_clips`.
+  /// The number of frames that one round upscales for all sets. Only new sets are counted
+  /// exactly, and the others by their headers.
   std::int64_t frames() const { return frames_; }
 
   /// Fixes the memory by which tiles and chunks are chosen, and logs them for `model`, which is not
   /// run. Throws `oasis::Error` (out_of_memory) if the clips cannot be upscaled within `budget`,
-  /// and as `check_input` does.
+  /// and as `check_input` does for the new sets.
   Plan plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
             const infer::MemoryBudget& budget);
 

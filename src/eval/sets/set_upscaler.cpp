@@ -138,6 +138,12 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
                                scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
                                scene.overlap, model_.tile.width, model_.tile.height);
   if (loading.direct_convolution) identity_.text += ", decoder-conv direct";
+  // Releases up to 0.15.0 deflickered the output of these models, so it must not be reused.
+  const auto was_deflickered = [](const auto& model) {
+    return model->rules().frames_alone && !model->rules().per_pixel_local;
+  };
+  if (std::ranges::any_of(models_, was_deflickered)) identity_.text += ", no stabiliser";
+  if (folders.size() == 1) step_ = folders.front().card.origin.step;
   log::info("upscaling with {} on {}", infer::describe(models_, folders),
             infer::device_names(loading));
 }
@@ -161,6 +167,7 @@ infer::UpscaleRun SetUpscaler::make_run(const ClipSizes& sizes, const media::Vid
                                         bool quiet) const {
   infer::UpscaleRequest request = model_;
   request.scene.ahead = true;
+  request.scene.stabilise = false;  // The scores are those of the network's own frames.
   request.frames.output = sizes.output;
   const bool full_size = runs_at_full_size(sizes);
   if (full_size) request.scene.tiles.overlap *= scale_;  // the overlap is in input pixels
@@ -181,7 +188,8 @@ ClipPlan SetUpscaler::plan(const ClipPair& clip) const {
                                   : count_frames(clip.input, {});
   if (stated <= evaluation_.frames.first_frame) {
     throw Error(ExitCode::unreadable_input,
-                fmt::format("{} has no frames in the range of --frames", clip.input.string()));
+                fmt::format("{} has no frames in the range of {}", clip.input.string(),
+                            evaluation_.names.frames));
   }
   const std::int64_t frame = sizes.output.width * sizes.output.height * (lq.bit_depth > 8 ? 6 : 3);
   return {make_run(sizes, lq, /*quiet=*/true).plan().value_or(infer::MemoryPlan()), sizes.output,
@@ -232,9 +240,9 @@ ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
   if (gt != Size{} && !can_align(evaluation_.protocol, largest_difference(sizes.output, gt))) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{} is {}x{} and its ground truth {} is {}x{}, which is not a multiple "
-                            "of that; pass --align crop or --align resize to score it anyway",
+                            "of that; {} to score it anyway",
                             clip.input.string(), lq.width, lq.height, clip.reference.string(),
-                            gt.width, gt.height));
+                            gt.width, gt.height, evaluation_.names.resize));
   }
   return sizes;
 }
@@ -309,8 +317,8 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, infer
     if (written < end && pending_signal() == 0) {
       throw Error(
           fmt::format("cannot write frame {} of {}: check the free disk space, or omit "
-                      "--frames to see the cause",
-                      written, clip.output.string()));
+                      "{} to see the cause",
+                      written, clip.output.string(), evaluation_.names.frames));
     }
   }
   throw_if_interrupted();

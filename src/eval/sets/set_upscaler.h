@@ -80,6 +80,8 @@ class SetUpscaler {
 
   /// Returns the model's record, whose text also has the options that affect its output.
   const infer::ModelRecord& identity() const { return identity_; }
+  /// Returns the training step of a model that was loaded by its name, if it records one.
+  std::optional<std::int64_t> step() const { return step_; }
 
  private:
   /// Sets `scale_` and `full_size_` from the loaded `models_`. Both constructors call it.
@@ -98,6 +100,7 @@ class SetUpscaler {
   infer::Models full_size_;  ///< the same model at scale 1; empty if it cannot take full-size input
   std::int64_t scale_ = 0;
   infer::ModelRecord identity_;
+  std::optional<std::int64_t> step_;
 };
 
 }  // namespace oasis::eval

@@ -43,19 +43,21 @@ std::vector<fs::path> lq_variants(const fs::path& lq) {
   return variants.empty() ? std::vector{lq} : variants;
 }
 
-std::string mismatch_problem(const fs::path& gt, const std::string& mismatch) {
+std::string mismatch_problem(const fs::path& gt, const std::string& mismatch,
+                             const SettingNames& names) {
   if (mismatch.empty()) return {};
-  return fmt::format("{}: {}. Correct the set, or pass --no-check-content to score it anyway",
-                     gt.string(), mismatch);
+  return fmt::format("{}: {}. Correct the set, or pass {} to score it anyway", gt.string(),
+                     mismatch, names.no_content_check);
 }
 
 /// Logs the findings of the content check. Each set receives the findings about its own inputs and
 /// those about unpaired clips.
-void report_findings(const std::vector<data::Finding>& findings, std::vector<TestSet>& sets) {
+void report_findings(const std::vector<data::Finding>& findings, std::vector<TestSet>& sets,
+                     const SettingNames& names) {
   for (const std::string& warning : summarise(findings)) log::warn("{}", warning);
   const auto wrong_guess = data::Finding::Kind::wrong_guess;
   if (std::ranges::count(findings, wrong_guess, &data::Finding::kind) > 0) {
-    log::warn("--no-check-content pairs clips by their names alone");
+    log::warn("{} pairs clips by their names alone", names.no_content_check);
   }
   for (TestSet& set : sets) {
     for (const data::Finding& finding : findings) {
@@ -68,7 +70,7 @@ void report_findings(const std::vector<data::Finding>& findings, std::vector<Tes
 }
 
 /// Runs the content check on all LQ variants of one folder together, as training does.
-void check_sets(std::vector<TestSet>& sets, data::ContentCheck check) {
+void check_sets(std::vector<TestSet>& sets, data::ContentCheck check, const SettingNames& names) {
   data::Dataset dataset;
   std::vector<ClipPair*> checked;
   for (TestSet& set : sets) {
@@ -83,9 +85,9 @@ void check_sets(std::vector<TestSet>& sets, data::ContentCheck check) {
   data::Signatures signatures;
   data::check_stated_pairs(dataset, check, signatures);
   for (std::size_t i = 0; i < checked.size(); ++i) {
-    checked[i]->problem = mismatch_problem(checked[i]->reference, dataset.clips[i].mismatch);
+    checked[i]->problem = mismatch_problem(checked[i]->reference, dataset.clips[i].mismatch, names);
   }
-  report_findings(dataset.findings, sets);
+  report_findings(dataset.findings, sets, names);
 }
 
 std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
@@ -116,7 +118,7 @@ std::string name_without_role(const data::FoundClip& hq, const data::FoundClip& 
 
 /// One set for each version of the LQ clips, in any paired layout of docs/datasets.md.
 std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& name,
-                                   data::ContentCheck check) {
+                                   data::ContentCheck check, const SettingNames& names) {
   data::Signatures signatures;
   data::Dataset dataset = data::find_dataset(folder, {.scale = 0, .check = check}, signatures);
   data::check_stated_pairs(dataset, check, signatures);
@@ -137,7 +139,7 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
                                {},
                                hq.path,
                                lq->path,
-                               mismatch_problem(hq.path, mismatch)});
+                               mismatch_problem(hq.path, mismatch, names)});
   }
   if (!variants.empty()) log::info("found {} in {}", dataset.summary, folder.string());
   std::vector<TestSet> sets;
@@ -152,15 +154,16 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
     sets.push_back({variants.size() == 1 ? name : fmt::format("{}-{}", name, label), folder, folder,
                     std::move(clips)});
   }
-  report_findings(dataset.findings, sets);
+  report_findings(dataset.findings, sets, names);
   return sets;
 }
 
-std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck check) {
+std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck check,
+                                    const SettingNames& names) {
   std::error_code error;
   if (!fs::exists(folder, error)) {
     throw Error(ExitCode::unreadable_input,
-                fmt::format("--dataset: {} does not exist", folder.string()));
+                fmt::format("{}: {} does not exist", names.datasets, folder.string()));
   }
   const fs::path lq = first_subfolder(folder, {"LQ-Video", "LQ", "lq"});
   const fs::path gt = first_subfolder(folder, {"GT", "GT-Video", "hq"});
@@ -168,17 +171,17 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck c
   const std::string name =
       (fs::absolute(folder) / "").lexically_normal().parent_path().filename().string();
   if (lq.empty() || gt.empty()) {
-    if (auto sets = sets_of_pairs(folder, name, check); !sets.empty()) return sets;
+    if (auto sets = sets_of_pairs(folder, name, check, names); !sets.empty()) return sets;
   }
   if (lq.empty()) {
     throw Error(
         ExitCode::unreadable_input,
         fmt::format(
-            "--dataset: {} has no folder LQ-Video, LQ or lq, and no pairs. Name the folder of "
+            "{}: {} has no folder LQ-Video, LQ or lq, and no pairs. Name the folder of "
             "one test set. To create a set from HQ videos, use oasis-data pack --whole; for "
             "photos, "
             "put them in a folder hq, and downscaled copies in a folder lq",
-            folder.string()));
+            names.datasets, folder.string()));
   }
   if (gt.empty()) {
     log::warn("{} has no folder GT, GT-Video or hq: only no-reference metrics can be computed",
@@ -193,24 +196,26 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck c
          variant, gt, pair_inputs(variant, gt)});
     sets.back().has_dove_layout = variant == lq && lq.filename() != "lq" && gt.filename() != "hq";
   }
-  if (!gt.empty()) check_sets(sets, check);
+  if (!gt.empty()) check_sets(sets, check, names);
   return sets;
 }
 
 }  // namespace
 
-std::vector<TestSet> find_test_sets(const std::vector<fs::path>& folders, bool check_content) {
+std::vector<TestSet> find_test_sets(const std::vector<fs::path>& folders, bool check_content,
+                                    const SettingNames& names) {
   const auto check = check_content ? data::ContentCheck::all : data::ContentCheck::off;
   std::vector<TestSet> sets;
   std::map<std::string, fs::path> named;
   for (const fs::path& folder : folders) {
-    for (TestSet& set : sets_in_folder(folder, check)) {
+    for (TestSet& set : sets_in_folder(folder, check, names)) {
       const auto [earlier, is_new] = named.emplace(set.name, folder);
       if (!is_new) {
-        throw Error(ExitCode::usage,
-                    fmt::format("--dataset: {} and {} are both named {}, so their outputs would "
-                                "collide. Evaluate them separately, or rename one",
-                                earlier->second.string(), folder.string(), set.name));
+        throw Error(
+            ExitCode::usage,
+            fmt::format("{}: {} and {} are both named {}, so their outputs would "
+                        "collide. Evaluate them separately, or rename one",
+                        names.datasets, earlier->second.string(), folder.string(), set.name));
       }
       sets.push_back(std::move(set));
     }

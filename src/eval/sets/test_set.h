@@ -6,6 +6,7 @@
 
 #include "data/clip_index.h"
 #include "oasis/eval/clip_pairs.h"
+#include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
 
@@ -31,6 +32,6 @@ struct TestSet {
 /// Throws `oasis::Error`: `unreadable_input` for any other folder, `usage` if two sets have the
 /// same name.
 std::vector<TestSet> find_test_sets(const std::vector<std::filesystem::path>& folders,
-                                    bool check_content);
+                                    bool check_content, const SettingNames& names = {});
 
 }  // namespace oasis::eval

@@ -11,6 +11,7 @@
 #include "media/encode/codec_name.h"
 #include "media/file_kind.h"
 #include "media/frame_rate.h"
+#include "media/identify_input.h"
 #include "oasis/core/device.h"
 
 namespace oasis::jobs {
@@ -234,8 +235,7 @@ infer::Fingerprint fingerprint_of(const FileRequest& request, Product product) {
 }
 
 InputIdentity identify_input(const FileOptions& options, const std::filesystem::path& input) {
-  const bool hashes = options.range == media::FrameRange() || total_bytes(input) <= 1'000'000'000;
-  return {input, media::is_image_file, hashes};
+  return media::identify_input(input, options.range);
 }
 
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan) {

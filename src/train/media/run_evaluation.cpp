@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <iterator>
-#include <regex>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -24,6 +24,7 @@
 #include "oasis/core/log.h"
 #include "train/kinds/run_kind.h"
 #include "train/media/scoring_ranks.h"
+#include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
 #include "train/training_plan.h"
 #include "trainable/run_record.h"
@@ -33,29 +34,28 @@ namespace {
 
 using EvaluatedSet = eval::RepeatedEvaluation::Set;
 
-/// Replaces the options of oasis-eval in an error message with the matching keys of a training
-/// configuration, such as `--metrics` with `evaluation.metrics`.
-std::string with_key_names(std::string message) {
-  for (const auto& [option, key] :
-       {std::pair{"--(metrics|protocol|frames)", "evaluation.$1"},
-        {"--dataset", "evaluation.datasets"},
-        {"--no-check-content|an explicit --align", "--set data.check_content=false"}}) {
-    message = std::regex_replace(message, std::regex(option), key);
+/// Whether the newest checkpoint of the run has no score on a test set with this identity.
+std::function<bool(const std::string&)> is_new_to_run(const std::filesystem::path& output) {
+  std::set<std::string> scored;
+  if (const auto newest = CheckpointFolder(output).newest_readable(); !newest.empty()) {
+    const ValidationRecord record = read_state(newest).validation.value_or(ValidationRecord());
+    for (const auto& [name, history] : record.test_sets) {
+      if (history.latest) scored.insert(history.latest->set.identity);
+    }
   }
-  return message;
+  return [scored](const std::string& identity) { return !scored.contains(identity); };
 }
 
-std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& config,
-                                                         bool checks_clips) try {
+/// Only rank 0, which `leads`, checks the clips.
+std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& config, bool leads) {
   eval::ModelEvaluation job;
   job.model.scene.color_fix = "none";  // the default of oasis-eval
   job.datasets = config.evaluation->datasets;
   job.output = config.output / "evaluation";
-  job.check_content = config.data.check_content.value_or(true);
-  return std::make_unique<eval::RepeatedEvaluation>(job, evaluation_options(*config.evaluation),
-                                                    checks_clips);
-} catch (const Error& error) {
-  throw Error(error.code(), with_key_names(error.what()));
+  job.check_content = leads && config.data.check_content.value_or(true);
+  return std::make_unique<eval::RepeatedEvaluation>(
+      job, evaluation_options(*config.evaluation),
+      leads ? is_new_to_run(config.output) : [](const std::string&) { return false; });
 }
 
 /// Returns a score's name, "SET/METRIC", as `train.best_metric` spells it.
@@ -93,29 +93,30 @@ void log_scores(const EvaluatedSet& set, const std::string& model,
 
 }  // namespace
 
-eval::EvaluationOptions evaluation_options(const EvaluationConfig& config) try {
+eval::EvaluationOptions evaluation_options(const EvaluationConfig& config) {
   eval::EvaluationOptions options;
-  options.metrics = eval::select_metrics(config.metrics);
+  options.names = kEvaluationKeys;
+  options.metrics = eval::select_metrics(config.metrics, options.names.metrics);
   std::vector<std::string> changes;
   if (!config.flow.empty()) changes.push_back("ewarp.flow=" + config.flow);
-  options.protocol = eval::load_protocol(config.protocol, changes);
-  options.deviations = eval::deviations(eval::load_protocol(config.protocol), options.protocol);
+  options.protocol = eval::load_protocol(config.protocol, changes, options.names.protocol);
   options.pictures = false;
-  if (config.frames.empty()) return options;
-  options.frames = media::parse_frame_range(config.frames);
-  options.deviations.push_back(fmt::format("frames {} only", config.frames));
+  try {
+    if (!config.frames.empty()) options.frames = media::parse_frame_range(config.frames);
+  } catch (const Error&) {
+    throw Error(ExitCode::usage, fmt::format("{}: \"{}\" is not A:B with 0 <= A < B",
+                                             options.names.frames, config.frames));
+  }
   return options;
-} catch (const Error& error) {
-  throw Error(error.code(), with_key_names(error.what()));
 }
 
 RunEvaluation::RunEvaluation(const TrainConfig& config, Comm comm)
     : output_(config.output), best_metric_(config.best.set_score), comm_(std::move(comm)) {
   if (comm_.rank() != 0) {
-    try_to_take_part([&] { evaluator_ = make_evaluator(config, /*checks_clips=*/false); });
+    try_to_take_part([&] { evaluator_ = make_evaluator(config, /*leads=*/false); });
     return;
   }
-  evaluator_ = make_evaluator(config, /*checks_clips=*/true);
+  evaluator_ = make_evaluator(config, /*leads=*/true);
   std::vector<std::string> names;
   for (const EvaluatedSet& set : reported_sets()) {
     if (set.name.find_first_of(",\"\n") != std::string::npos) {
@@ -148,8 +149,7 @@ void RunEvaluation::try_to_take_part(const std::function<void()>& work) {
   });
   if (problem.empty()) return;
   throw_if_interrupted();
-  log::warn("rank {} leaves the test sets to the other ranks: {}", comm_.rank(),
-            with_key_names(problem));
+  log::warn("rank {} leaves the test sets to the other ranks: {}", comm_.rank(), problem);
   evaluator_.reset();
 }
 
@@ -190,9 +190,7 @@ RunEvaluation::Evaluator::Plan RunEvaluation::plan_or_refuse(const MakeUpscaler&
   try {
     return evaluator_->plan(make_model(), loading_.device, budget);
   } catch (const Error& error) {
-    if (error.code() != ExitCode::out_of_memory) {
-      throw Error(error.code(), with_key_names(error.what()));
-    }
+    if (error.code() != ExitCode::out_of_memory) throw;
   }
   throw Error(
       ExitCode::out_of_memory,
@@ -303,8 +301,7 @@ std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round ro
   // and a run resumed from a later step would never evaluate the start model.
   if (step == 0) throw_if_interrupted();
   if (!failure.empty() && pending_signal() == 0) {
-    log::warn("{} is not evaluated, and training continues: {}", round.name,
-              with_key_names(failure));
+    log::warn("{} is not evaluated, and training continues: {}", round.name, failure);
   }
   const std::vector<std::string> texts = comm_.all_gather_text(own);
   if (std::ranges::any_of(scoring_ranks_, [&](int rank) { return texts[rank].empty(); })) {
@@ -322,7 +319,7 @@ std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round ro
   for (std::size_t n = 0; n < all.size(); ++n) {
     const Evaluator::Scores& scores = all[n];
     const EvaluatedSet& set = reported_sets()[round.sets[n]];
-    const std::string problem = with_key_names(scores.problem);
+    const std::string& problem = scores.problem;
     if (step == 0 && scores.is_clip_at_fault) {
       throw Error(ExitCode::unreadable_input, "evaluation.datasets: " + problem);
     }
@@ -346,8 +343,9 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   std::optional<RoundScores> results = run(
       {.name = kBicubicScores, .is_baseline = true, .sets = sets_without_bicubic()}, bicubic, step);
   if (results) {
-    results = run({.name = fmt::format("step {}", step), .sets = unscored_sets(record, step)},
-                  make_model, step);
+    results = run(
+        {.name = fmt::format("step {}", step), .sets = unscored_sets(record, step), .step = step},
+        make_model, step);
   }
   release_memory(loading_.device);
   SetScores scores;

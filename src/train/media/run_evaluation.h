@@ -19,6 +19,20 @@
 
 namespace oasis::train {
 
+/// How the evaluator's messages name the keys of a training configuration.
+inline constexpr eval::SettingNames kEvaluationKeys = {
+    .datasets = "evaluation.datasets",
+    .metrics = "evaluation.metrics",
+    .protocol = "evaluation.protocol",
+    .frames = "evaluation.frames",
+    .no_content_check = "--set data.check_content=false",
+    .no_alignment_check = "--set data.check_content=false",
+    .crop = "choose an evaluation.protocol with frames.align: crop",
+    .centre = "choose an evaluation.protocol with frames.align: crop and frames.centred: true",
+    .resize = "choose an evaluation.protocol with frames.align: resize",
+    .other_size = "choose an evaluation.protocol with frames.align: resize",
+    .no_length_limit = "pass --set data.check_content=false"};
+
 /// Converts the configuration's `evaluation:` section to the evaluator's options. Throws
 /// `oasis::Error` (usage) for an unknown metric or protocol, or an invalid frame range.
 eval::EvaluationOptions evaluation_options(const EvaluationConfig& config);

@@ -92,8 +92,26 @@ TEST_F(EvaluationProgram, AMisalignedLqClipIsRefusedBeforeTheFirstStep) {
       "ffmpeg -v error -y -i UDM10/GT/a.mkv -vf crop=64:48,scale=16:12 -c:v ffv1 UDM10/LQ/a.mkv");
   EXPECT_THAT(evaluate("", 3), ::testing::ContainsRegex(
                                    "check_content=false: [^\n]*LQ/a.mkv [^\n]*fits the centre"));
+  EXPECT_THAT(said(), ::testing::Not(::testing::HasSubstr("--align")));
   evaluate("--set data.check_content=false");
   EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2));
+}
+
+TEST_F(EvaluationProgram, TheLengthsOfASetAreCheckedOnlyWhileItIsNewToTheRun) {
+  const auto lengthen = [this](int frames) {
+    make_clip("UDM10/GT/a.mkv",
+              fmt::format("-y -f lavfi -i testsrc2=size=64x64 -frames:v {} -c:v ffv1", frames));
+  };
+  lengthen(23);
+  const auto names_keys = ::testing::AllOf(
+      ::testing::HasSubstr("evaluation.frames, or pass --set data.check_content=false"),
+      ::testing::Not(::testing::HasSubstr("--align")));
+  EXPECT_THAT(evaluate("", 3), names_keys);
+  evaluate("--set data.check_content=false");
+  evaluate("--set train.steps=3");
+  EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2, 3));
+  lengthen(24);
+  EXPECT_THAT(evaluate("--set train.steps=4", 3), names_keys);
 }
 
 TEST_F(EvaluationProgram, AFinishedRunIsScoredOnceAndASetWithoutTruthByFewerMetrics) {
@@ -200,6 +218,8 @@ TEST_F(EvaluationProgram, FlowWorksAsInOasisEval) {
   EXPECT_NEAR(logged.means.at("ewarp_dis"), own.means.at("ewarp_dis"), 2e-4);
   EXPECT_THAT(own.deviations, ::testing::SizeIs(1));
   EXPECT_EQ(logged.deviations, own.deviations);
+  EXPECT_EQ(logged.step, 1);
+  EXPECT_EQ(own.step, 1);
 }
 
 TEST_F(EvaluationProgram, AModelWithinTheMarginOfItsStartIsATie) {
