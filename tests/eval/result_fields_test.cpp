@@ -18,7 +18,7 @@ class ResultFields : public StoredRuns {
  protected:
   /// Removes what releases up to 0.15.0 did not write.
   void make_older(const std::string& file) const {
-    auto json = nlohmann::json::parse(read_file(file));
+    auto json = nlohmann::ordered_json::parse(read_file(file));
     for (const char* key : {"settings", "overridden", "frames", "step", "is_downscaled",
                             "has_other_lq", "is_deflickered"}) {
       json.erase(key);
@@ -186,7 +186,7 @@ TEST_F(ResultFields, OlderScoresOfPerFrameNetworksAreMarked) {
   write_run("new", "network: {layers: 1}", {{"A", scores({20})}});
   ASSERT_EQ(run("--compare new run --table t.md"), 0) << said();
   EXPECT_THAT(read_file("t.md"),
-              AllOf(HasSubstr("run was deflickered"), Not(HasSubstr("new was deflickered"))));
+              AllOf(HasSubstr("| new | run (deflickered) |"), HasSubstr("score it again")));
 }
 
 }  // namespace

@@ -105,6 +105,11 @@ std::string method_remarks(const Study& study, const std::string& method) {
       found != study.mixed_keys.end() && !found->second.empty()) {
     remarks.push_back(fmt::format("runs differ in {}", fmt::join(found->second, ", ")));
   }
+  const auto has_deflickered = [&](const StudySet& set) {
+    const auto own = std::ranges::find(set.methods, method, &EvaluationResult::method);
+    return own != set.methods.end() && own->is_deflickered;
+  };
+  if (std::ranges::any_of(study.sets, has_deflickered)) remarks.emplace_back("deflickered");
   return remarks.empty() ? "" : fmt::format(" ({})", fmt::join(remarks, "; "));
 }
 
