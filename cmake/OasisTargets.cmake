@@ -162,15 +162,6 @@ function(oasis_emulated_kernels target)
   target_link_libraries(${target} PUBLIC oasis_emulator)
 endfunction()
 
-# oasis_released_program(NAME FILE... DEPS ...) builds a program of an earlier release with the flags of other programs.
-# It gets no precompiled header, which could supply a declaration that the public headers have lost.
-function(oasis_released_program name)
-  cmake_parse_arguments(arg "" "" "DEPS" ${ARGN})
-  add_executable(${name} ${arg_UNPARSED_ARGUMENTS})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS})
-  target_compile_options(${name} PRIVATE -O0 $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>) # see CompilerFlags.cmake
-endfunction()
-
 # oasis_test(nn) builds tests/nn/*_test.cpp into nn_test. TENSORS gives it the precompiled LibTorch, and LIBRARY names
 # the library under test if that is not the folder's. The other options are those of oasis_gtest.
 function(oasis_test folder)

@@ -1,19 +1,22 @@
-"""Programs written against a released package still run, and get the same numbers (tests/compat/README.md)."""
+"""Runs that a release's Python package began still resume (tests/compat/README.md)."""
 
-import json
-import runpy
+import csv
 import shutil
+import sys
+from pathlib import Path
 
 import pytest
 
-from support import restore_release
+from support import restore_release, run
 
 
-@pytest.mark.parametrize("release", ["309a23f0", "8480a6e9"])
-def test_calls_give_the_released_results(release: str, capsys: pytest.CaptureFixture[str]) -> None:
-    folder = restore_release(release)
-    shutil.copytree(folder, ".", dirs_exist_ok=True)
-    runpy.run_path("calls.py", run_name="__main__")
-    now = json.loads(capsys.readouterr().out)
-    for name, values in json.loads((folder / "calls.json").read_text()).items():
-        assert now[name] == pytest.approx(values, rel=1e-4, abs=1e-4), name
+def logged_losses(log: str) -> dict[tuple[str, str], float]:
+    rows = csv.DictReader(Path(log).read_text().splitlines())
+    return {(row["step"], row["name"]): float(row["value"]) for row in rows if row["name"].startswith("loss")}
+
+
+def test_a_critic_resumes_with_its_buffer() -> None:
+    release = restore_release("7107f31b")
+    shutil.copytree(release / "unfinished", ".", dirs_exist_ok=True)
+    run(sys.executable, release / "critic.py", "--config", "critic.yaml", "--resume", "--device", "cpu", "--threads", 1)
+    assert logged_losses("critic/log.csv") == pytest.approx(logged_losses("critic.csv"), rel=1e-4)

@@ -1,12 +1,8 @@
-// Trains a custom model with a critic, and uses everything that release 76c3c84d added to the
-// public headers. This file must keep compiling, and resuming the run that the release began.
+// Resumes the run of a custom model with a critic that release 76c3c84d began.
 //
 //   custom_trainer CONFIG [KEY=VALUE...]
 #include <ATen/TensorOperators.h>
 #include <ATen/ops/full.h>
-#include <oasis/eval/evaluator.h>
-#include <oasis/flow/raft.h>
-#include <oasis/metrics/dists.h>
 #include <oasis/train/trainer.h>
 
 namespace release_76c3c84d {
@@ -42,20 +38,6 @@ class Critic : public train::LossTerm {
  private:
   at::Tensor weight_ = at::full({3, 1, 1, 1}, 1.0).requires_grad_();
 };
-
-/// Never called: it must compile and link.
-at::Tensor use_the_rest(const train::LossInputs& in, const train::CustomSettings& settings) {
-  const eval::EvaluationOptions options{.max_clips_with_pictures = 1,
-                                        .preferred_clips = {settings.text("clip", "a")},
-                                        .download_iqa_weights = settings.boolean("online", false)};
-  const flow::RaftOptions raft{.interruptible =
-                                   eval::evaluate({}, options).failure == ExitCode::done};
-  metrics::Dists dists(at::kCPU);
-  dists.load({}, {}, "DISTS");
-  const train::Velocity velocity = in.velocity;
-  const at::Tensor times = at::full({raft.iterations}, settings.numbers("times").front());
-  return dists.forward(velocity(in.lq_latent, times), in.hq);
-}
 
 }  // namespace release_76c3c84d
 

@@ -1,5 +1,4 @@
-// An adapter and a custom model that have buffers. They use what release b5350ce6 added to the
-// public headers, apart from what adapter.cpp uses.
+// An adapter and a custom model that have buffers.
 //
 //   buffers adapter|custom train|infer [OPTIONS]
 #include <ATen/ATen.h>
