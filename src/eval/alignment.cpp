@@ -145,6 +145,8 @@ cv::Mat with_aspect_of(const cv::Mat& frame, const cv::Mat& other) {
 struct FitErrors {
   double resized = 0, at_corner = 0, at_centre = 0;
   double output_cut = 0, reference_cut = 0;  ///< cropped to the other's aspect ratio, then resized
+
+  double cropped() const { return std::min(at_corner, at_centre); }
 };
 
 FitErrors fit_errors(const std::vector<cv::Mat>& outputs, const std::vector<cv::Mat>& references) {
@@ -173,7 +175,7 @@ bool is_much_less(double error, double other) {
 
 /// Says how to crop if that fits much better than resizing. Otherwise returns an empty string.
 std::string crop_advice(const FitErrors& errors) {
-  const double cropped = std::min(errors.at_corner, errors.at_centre);
+  const double cropped = errors.cropped();
   const double cut = std::min(errors.output_cut, errors.reference_cut);
   if (is_much_less(cropped, errors.resized) && !is_much_less(cut, cropped)) {
     return errors.at_centre <= errors.at_corner ? "pass --align centre" : "pass --align crop";
@@ -220,16 +222,18 @@ BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options
   if (size == cv::Size(b.width, b.height)) return fit;
   auto outputs = probe(pair.output, match.output, 0, size);
   auto references = probe(pair.reference, match.reference, 0);
-  const FitErrors errors = fit_errors(outputs, references);
-  if (crops && is_much_less(errors.resized, std::min(errors.at_corner, errors.at_centre))) {
-    return {.scale = std::sqrt(1.0 * size.width * size.height / b.width / b.height)};
-  }
+  FitErrors errors = fit_errors(outputs, references);
+  const double scale = std::sqrt(1.0 * size.width * size.height / b.width / b.height);
+  if (crops && is_much_less(errors.resized, errors.cropped())) return {.scale = scale};
   if (fit.offset > 0) outputs = probe(pair.output, match.output, fit.offset, size);
   if (fit.offset < 0) references = probe(pair.reference, match.reference, -fit.offset);
-  if (crops) {
-    fit.other_crop = other_crop_fits_better(outputs, references, options.protocol.centred);
-  } else {
-    fit.crop_advice = crop_advice(fit.offset == 0 ? errors : fit_errors(outputs, references));
+  if (fit.offset != 0) errors = fit_errors(outputs, references);
+  if (!crops) {
+    fit.crop_advice = crop_advice(errors);
+  } else if (other_crop_fits_better(outputs, references, options.protocol.centred)) {
+    // A slightly resized clip fits the centre better than the corner, but resizing fits it best.
+    fit.other_crop = errors.cropped() <= errors.resized;
+    if (!fit.other_crop) fit.scale = scale;
   }
   return fit;
 } catch (const Error& error) {

@@ -21,7 +21,7 @@ inline constexpr const char* kInputAsReference =
 struct BetterFit {
   std::int64_t offset = 0;  ///< output frame n + offset shows reference frame n
   bool other_crop = false;  ///< the centre instead of the top left, or the reverse
-  double scale = 0;  ///< output size over reference size, if resizing fits and cropping does not
+  double scale = 0;  ///< output size over reference size, if resizing fits better than cropping
   std::string crop_advice = {};  ///< what to do if the output was resized, but a crop fits
 };
 

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <limits>
 #include <map>
 #include <vector>
 
@@ -50,6 +52,24 @@ at::Tensor colour_thumbnails(const std::filesystem::path& clip,
   return thumbnails;
 }
 
+/// Returns the variance of `clip - partner` after the saturation of `clip` is fitted to `partner`.
+/// This ignores a drift in brightness or saturation, which is the upscaler's own error.
+double colour_error(const at::Tensor& clip, const at::Tensor& partner) {
+  // Filters that change the saturation keep the luma of BT.601 or BT.709, or the mean of RGB.
+  constexpr std::array<std::array<float, 3>, 3> kGreys = {
+      {{0.299F, 0.587F, 0.114F}, {0.2126F, 0.7152F, 0.0722F}, {1.F / 3, 1.F / 3, 1.F / 3}}};
+  const at::Tensor difference = clip - partner;
+  double least = std::numeric_limits<double>::infinity();
+  for (const auto& weights : kGreys) {
+    const at::Tensor weighted = clip * at::tensor(at::ArrayRef<float>(weights)).view({3, 1, 1});
+    at::Tensor chroma = clip - weighted.sum(1, /*keepdim=*/true);
+    chroma -= chroma.mean();
+    const at::Tensor gain = (difference * chroma).sum() / (chroma.square().sum() + 1);
+    least = std::min(least, (difference - gain * chroma).var().item<double>());
+  }
+  return least;
+}
+
 }  // namespace
 
 WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& options,
@@ -75,10 +95,9 @@ WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& opt
                              scored);
   };
   const at::Tensor partner = thumbnails(!output.guessed, reading);
-  // The variance ignores a shift in brightness, which no matrix explains.
   const auto error = [&](const StreamOptions& how) {
     constexpr double rounding = 0.05;
-    return rounding + (thumbnails(output.guessed, how) - partner).var().item<double>();
+    return rounding + colour_error(thumbnails(output.guessed, how), partner);
   };
   const double ratio = error(reading) / error(corrected);
   log::debug("{}: another colour matrix divides the error by {:.3f}", pair.name, ratio);
@@ -87,6 +106,7 @@ WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& opt
   const MatrixName& better = kMatrixNames.at(corrected.pair_matrix);
   const char* const guessed = kMatrixNames.at(guess).standard;
   const std::filesystem::path& untagged = output.guessed ? pair.output : pair.reference;
+  const bool dove_helps = options.is_default_protocol && better.standard == std::string("BT.601");
   return {
       .better = corrected.pair_matrix,
       .of_output = output.guessed,
@@ -95,10 +115,12 @@ WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& opt
                           better.standard, guessed),
       .warning = fmt::format(
           "{} states no colour matrix and is decoded as {}, but fits {} clearly better as {}, so "
-          "its scores are too poor. Score a tagged lossless copy instead: "
+          "its scores are too poor. {} a tagged lossless copy instead: "
           "ffmpeg -i {} -an -sn -vf setparams=colorspace={} -c:v ffv1 tagged.mkv",
           untagged.string(), guessed, (output.guessed ? pair.reference : pair.output).string(),
-          better.standard, as_typed(untagged), better.in_ffmpeg)};
+          better.standard,
+          dove_helps ? "Pass --protocol dove, which decodes it as BT.601, or score" : "Score",
+          as_typed(untagged), better.in_ffmpeg)};
 } catch (const Error& error) {
   if (error.code() != ExitCode::unreadable_input) throw;
   return {};  // Scoring has reported this.

@@ -15,8 +15,8 @@ struct WrongMatrix {
 };
 
 /// Tests whether the colour matrix of one clip was guessed, and the other clip's matrix makes a few
-/// frames agree clearly better. Beside an RGB clip, BT.601 and BT.709 are tried. `scored` has the
-/// size and length at which `pair` is scored.
+/// frames agree clearly better, apart from brightness and saturation. Beside an RGB clip, BT.601
+/// and BT.709 are tried. `scored` has the size and length at which `pair` is scored.
 WrongMatrix find_wrong_matrix(const ClipPair& pair, const EvaluationOptions& options,
                               const ClipResult& scored);
 

@@ -7,6 +7,8 @@
 #include "eval/interlaced_reference.h"
 #include "eval_shell.h"
 #include "media/stored_bytes.h"
+#include "support/paths.h"
+#include "support/programs.h"
 
 namespace oasis::eval {
 namespace {
@@ -62,6 +64,50 @@ TEST_F(PairWarnings, AnUntaggedOutputGetsTheMatrixThatFitsExceptUnderDove) {
   }
   EXPECT_THAT(warnings("untagged.mp4 stated.mp4 --protocol dove"), HasSubstr("decoded as BT.601"));
   EXPECT_LT(results()["means"]["psnr_rgb"].get<double>(), 35);
+}
+
+TEST_F(PairWarnings, AChangeOfSaturationIsNotTakenForAMatrix) {
+  const std::string muted = "hue=s=0.5,", rgb = " -c:v ffv1 -pix_fmt bgr0";
+  pattern("untagged.mp4", "96x64", 1, muted + "null");
+  make_clip("rgb.mkv", "-i untagged.mp4" + rgb);
+  for (const std::string saturation : {"0", "0.8", "1.2"}) {
+    SCOPED_TRACE(saturation);
+    const std::string drift = muted + "hue=s=" + saturation;
+    pattern("drift.mp4", "96x64", 1, drift);
+    make_clip("drift.mkv", "-i drift.mp4" + rgb);
+    EXPECT_EQ(warnings("drift.mp4 rgb.mkv"), "");
+    EXPECT_EQ(results()["clips"][0]["notes"].dump(), "[]");
+    EXPECT_EQ(warnings("drift.mkv untagged.mp4"), "");
+    // The drift does not hide a wrong matrix either.
+    pattern("stated.mp4", "96x64", 1, drift + ",setparams=colorspace=bt709");
+    if (saturation != "0") {
+      EXPECT_THAT(refusal("stated.mp4 untagged.mp4"), HasSubstr("clearly better as BT.709"));
+    }
+    ASSERT_EQ(shell("rm drift.* stated.mp4"), 0);
+  }
+}
+
+TEST_F(PairWarnings, DoveIsAdvisedOnlyForAReferenceThatItDecodesCorrectly) {
+  pattern("hd.mp4", "1280x64", 1);
+  pattern("hd601.mp4", "1280x64", 1, "setparams=colorspace=smpte170m");
+  EXPECT_THAT(refusal("hd601.mp4 hd.mp4"), HasSubstr("Pass --protocol dove"));
+  EXPECT_EQ(warnings("hd601.mp4 hd.mp4 --protocol dove"), "");
+  EXPECT_EQ(results()["means"]["psnr_rgb"], 80);
+  pattern("sd.mp4", "96x64", 1);
+  pattern("sd709.mp4", "96x64", 1, "setparams=colorspace=bt709");
+  EXPECT_THAT(refusal("sd709.mp4 sd.mp4"), Not(HasSubstr("dove")));
+}
+
+TEST_F(PairWarnings, ASlightlyResizedClipIsToldToResizeAndACroppedOneToCentre) {
+  const std::string photo = "-i " + test::shell_word(test::source_dir() + "/samples/train/cat.mp4");
+  const auto write = [&](const std::string& name, const std::string& filters) {
+    make_clip(name, photo + " -frames:v 1 -c:v ffv1 -vf format=bgr0,scale=214:120" + filters);
+  };
+  write("gt.mkv", "");
+  write("resized.mkv", ",scale=210:120,gblur=2");
+  write("cropped.mkv", ",crop=210:120,gblur=2");
+  EXPECT_THAT(refusal("resized.mkv gt.mkv --protocol dove"), HasSubstr("pass --align resize"));
+  EXPECT_THAT(refusal("cropped.mkv gt.mkv --protocol dove"), HasSubstr("pass --align centre"));
 }
 
 TEST_F(PairWarnings, AProtocolAloneLeavesOutAtMost16Frames) {
