@@ -28,6 +28,7 @@ struct Clip {
   /// The positions of its frames in the file or folder, if it takes only some; each skip is a cut.
   std::vector<std::int64_t> places = {};
   int untagged_matrix = 0;  ///< as in `media::ReaderOptions`: that of its pair
+  std::string relative = {};  ///< its `FoundClip::relative`, which `data.exclude` matches
 };
 
 /// The configuration keys whose clips are left out of training.
@@ -123,7 +124,8 @@ struct ClipIndex : DatasetNotes {
 /// cuts, except in short folders of frames, and progress is shown. `cache` is a JSON file that
 /// keeps what was found, after an interruption too; sound files with the same stamp are
 /// not looked at again. Damaged files and mismatched pairs are listed as problems, never fatal.
-/// Signatures are kept beside `cache`. Throws as `read_checked_dataset`.
+/// Signatures are kept beside `cache`. If it is empty, neither is kept. Throws as
+/// `read_checked_dataset`.
 ClipIndex index_clips(const std::filesystem::path& source, const IndexOptions& options,
                       const std::filesystem::path& cache);
 

@@ -56,10 +56,16 @@ PackedClips recorded_clips(const fs::path& folder) {
   return read_json(record_of(folder)).value("clips", PackedClips());
 }
 
-void record_clips(const fs::path& folder, PackedClips clips) {
+PackedNames recorded_names(const fs::path& folder) {
+  return read_json(record_of(folder)).value("names", PackedNames());
+}
+
+void record_clips(const fs::path& folder, PackedClips clips, PackedNames names) {
   auto json = read_json<nlohmann::ordered_json>(record_of(folder));
   clips.merge(recorded_clips(folder));
+  names.merge(recorded_names(folder));
   json["clips"] = clips;
+  json["names"] = names;
   write_file(record_of(folder),
              json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
 }

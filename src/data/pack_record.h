@@ -34,9 +34,14 @@ std::optional<std::string> recorded_setting(const std::filesystem::path& folder,
 /// The clips that samples were cut from: each one's path, and its `total_bytes` or 0 if unknown.
 using PackedClips = std::set<std::pair<std::string, std::uintmax_t>>;
 
-/// Adds `clips` to the folder's samples.json. Releases up to 0.6.0 recorded none.
-void record_clips(const std::filesystem::path& folder, PackedClips clips);
+/// Maps the path of each of those clips to its `Clip::relative`.
+using PackedNames = std::map<std::string, std::string>;
+
+/// Adds `clips` and `names` to the folder's samples.json. Releases up to 0.6.0 recorded no clips,
+/// and those up to 0.15.0 no names.
+void record_clips(const std::filesystem::path& folder, PackedClips clips, PackedNames names);
 PackedClips recorded_clips(const std::filesystem::path& folder);
+PackedNames recorded_names(const std::filesystem::path& folder);
 
 /// Records the files that samples are cut from, in the order of their first use. Throws
 /// `oasis::Error` (usage) if one that is already recorded has other content.

@@ -4,11 +4,14 @@
 #include <torch/types.h>
 
 #include <nlohmann/json.hpp>
+#include <opencv2/core.hpp>
 #include <string>
 #include <vector>
 
 #include "lossless_clip.h"
+#include "media/image/image_bytes.h"
 #include "oasis/media/video_reader.h"
+#include "support/files.h"
 #include "train_program.h"
 
 namespace oasis::train {
@@ -145,6 +148,34 @@ TEST_F(WholeClips, AClipThatAListNamesTwiceIsMadeOnce) {
   std::ofstream(folder_ / "list.txt") << "clips/one.mkv\nclips/one.mkv\n";
   EXPECT_EQ(degrade("set", {"--set", data("list.txt")}), 0) << log("unused");
   EXPECT_TRUE(fs::exists(folder_ / "set/lq/seed0/one.mkv"));
+}
+
+TEST_F(WholeClips, AFolderKeepsItsWholeName) {
+  fs::create_directories(folder_ / "clips/walk_29.97fps");
+  for (const char* frame : {"1.png", "2.png"}) {
+    media::write_png(folder_ / "clips/walk_29.97fps" / frame, cv::Mat::zeros(64, 64, CV_8UC3));
+  }
+  for (const char* source : {"clips", "clips/walk_29.97fps/"}) {
+    ASSERT_EQ(degrade("set", {"--set", data(source), "--set", "data.layout=frames"}), 0)
+        << log("unused");
+    EXPECT_TRUE(fs::exists(folder_ / "set/hq/walk_29.97fps.mkv")) << source;
+    fs::remove_all(folder_ / "set");
+  }
+}
+
+TEST_F(WholeClips, ASetHoldsNoSettingAndNoPathOfItsMaker) {
+  make_clip("private/a/one.mkv", 1);
+  make_clip("private/b/one.mkv", 2);
+  fs::create_directories(folder_ / "lists");
+  std::ofstream(folder_ / "lists/list.txt") << (folder_ / "private/a/one.mkv").string() << "\n"
+                                            << (folder_ / "private/b/one.mkv").string() << "\n";
+  ASSERT_EQ(degrade("set", {"--set", data("lists/list.txt"), "--set", "custom.token=private"}), 0)
+      << log("unused");
+  EXPECT_TRUE(fs::exists(folder_ / "set/hq/b_one_mkv.mkv"));
+  for (const auto& file : fs::recursive_directory_iterator(folder_ / "set")) {
+    if (!file.is_regular_file()) continue;
+    EXPECT_EQ(test::read_file(file.path()).find("private"), std::string::npos) << file.path();
+  }
 }
 
 TEST_F(WholeClips, WhatCannotBeReadIsLeftOutAndCounted) {

@@ -107,6 +107,7 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
 }
 
 void write_cache(const fs::path& path, const Json& settings, const Known& known) {
+  if (path.empty()) return;
   Json clips = Json::array();
   for (const auto& [key, found] : known) {
     if (found.problem) continue;  // A repair may leave the stamp as it is.
@@ -377,6 +378,7 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   for (const auto& [found, hq_key, lq_key] : selected) {
     const Found& hq = known.at(hq_key);
     Clip clip = hq.clip;
+    clip.relative = found->hq.relative;
     std::optional<ClipProblem> problem = hq.problem;
     if (!problem && lq_key.empty()) {
       take_frames(clip, found->hq.places);

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <map>
+#include <numeric>
 #include <set>
 #include <system_error>
 #include <utility>
@@ -30,11 +32,6 @@ namespace fs = std::filesystem;
 
 bool is_media_file(const fs::path& path) {
   return media::is_video_file(path) || media::is_image_file(path);
-}
-
-std::string folder_name(const fs::path& folder) {
-  const fs::path plain = fs::absolute(folder).lexically_normal();
-  return plain.has_filename() ? plain.filename().string() : plain.parent_path().filename().string();
 }
 
 void note_images(FoundClip& folder, const std::vector<fs::path>& images) {
@@ -191,6 +188,21 @@ FoundClips search_clips(const fs::path& path, const fs::path& list, Reading read
     if (!warning.empty()) found.warnings.push_back(std::move(warning));
   }
   return found;
+}
+
+std::string folder_name(const fs::path& folder) {
+  const fs::path plain = fs::absolute(folder).lexically_normal();
+  return plain.has_filename() ? plain.filename().string() : plain.parent_path().filename().string();
+}
+
+fs::path common_folder(const std::vector<fs::path>& paths) {
+  fs::path common = paths.empty() ? fs::path() : paths.front().parent_path();
+  for (const fs::path& path : paths) {
+    const fs::path folder = path.parent_path();
+    const auto end = std::mismatch(common.begin(), common.end(), folder.begin(), folder.end());
+    common = std::accumulate(common.begin(), end.first, fs::path(), std::divides());
+  }
+  return common;
 }
 
 std::string counted(std::int64_t count, const std::string& one, const std::string& many) {

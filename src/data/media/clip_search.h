@@ -74,6 +74,12 @@ std::vector<std::filesystem::path> images_of(const FoundClip& folder);
 void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
                          Reading reading = Reading::checked);
 
+/// Returns the name of a folder, even if its path is "." or ends with a slash.
+std::string folder_name(const std::filesystem::path& folder);
+
+/// Returns the deepest folder above all `paths`, as far as their text shows. It may be empty.
+std::filesystem::path common_folder(const std::vector<std::filesystem::path>& paths);
+
 /// Formats a count with its noun: "1 video", "2 videos".
 std::string counted(std::int64_t count, const std::string& one, const std::string& many = {});
 

@@ -81,12 +81,15 @@ void report_held_out(const TrainConfig& config, const std::vector<data::HeldOutC
                      short_list(names, kClipsShown)));
   }
   if (!is_all || clips.empty()) return;
-  const bool is_packed = !data::packed_shards(config.data.train).empty();
+  const bool key_helps =
+      config.data.check_content != false &&
+      (data::packed_shards(config.data.train).empty() ||
+       std::ranges::all_of(clips, [](const auto& clip) { return clip.key == data::kTestSetsKey; }));
   throw Error(ExitCode::usage,
               fmt::format("{}: all clips are left out of training. Validate and test on other "
                           "footage{}",
                           config.data.train.string(),
-                          is_packed ? "" : ", or set data.check_content=false"));
+                          key_helps ? ", or set data.check_content=false" : ""));
 }
 
 void resume_held_out(TrainConfig& config) {

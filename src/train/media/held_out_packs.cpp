@@ -7,12 +7,15 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "checkpoint/safetensors.h"
 #include "core/files/input_identity.h"
 #include "core/short_list.h"
 #include "data/media/checks/held_out.h"
+#include "data/media/clip_search.h"
 #include "data/media/exclusion.h"
+#include "data/media/packed_set.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
 #include "media/file_kind.h"
@@ -28,7 +31,8 @@ namespace fs = std::filesystem;
 /// A clip from which packed samples were cut.
 struct PackedClip {
   fs::path pack, source;
-  std::uintmax_t bytes = 0;  ///< 0 if only the file name is known
+  std::uintmax_t bytes = 0;                  ///< 0 if only the file name is known
+  std::optional<std::string> relative = {};  ///< the name in its dataset, if the pack records it
   std::optional<data::HeldOutClip> held_out = {};
 
   fs::path name() const { return pack / source.filename(); }
@@ -42,12 +46,14 @@ struct PackSources {
 PackSources read_pack_sources(const fs::path& dataset) {
   PackSources sources;
   std::map<fs::path, data::PackedClips> packs;
+  std::map<fs::path, data::PackedNames> names;
   std::set<fs::path> unrecorded;
   for (const fs::path& path : data::packed_shards(dataset)) {
     const fs::path pack = path.parent_path();
     if (packs.try_emplace(pack).second) {
       failure_of([&] {
         packs[pack] = data::recorded_clips(pack);
+        names[pack] = data::recorded_names(pack);
         for (const std::string& record : data::recorded_inputs(pack)) {
           sources.hashes[pack].insert(record.substr(record.find('/') + 1));
         }
@@ -61,7 +67,10 @@ PackSources read_pack_sources(const fs::path& dataset) {
     }
   }
   for (const auto& [pack, clips] : packs) {
-    for (const auto& [path, bytes] : clips) sources.clips.push_back({pack, path, bytes});
+    for (const auto& [path, bytes] : clips) {
+      sources.clips.push_back({pack, path, bytes});
+      if (names[pack].contains(path)) sources.clips.back().relative = names[pack][path];
+    }
   }
   return sources;
 }
@@ -111,27 +120,75 @@ void hold_out_set(PackSources& sources, const std::vector<fs::path>& held, const
   for (const auto& [clip, twin] : twins) clip->held_out = {clip->name(), twin, key};
 }
 
+/// Marks the packed clips from which `oasis-data pack --whole` made one of `test_clips`. If that is
+/// all of them and `allows_trial`, it only warns.
+void hold_out_sources(PackSources& sources, const std::vector<fs::path>& test_clips,
+                      bool allows_trial, const Warn& warn) {
+  data::SetSources of_tests(test_clips);
+  const std::set<std::string> unknown;
+  std::map<PackedClip*, std::size_t> twins;
+  for (PackedClip& clip : sources.clips) {
+    const auto hashes = sources.hashes.find(clip.pack);
+    std::error_code error;
+    const auto twin =
+        fs::exists(clip.source, error)
+            ? of_tests.made_from(clip.source)
+            : of_tests.made_from(clip.source, clip.bytes,
+                                 hashes == sources.hashes.end() ? unknown : hashes->second);
+    if (twin) twins[&clip] = *twin;
+  }
+  if (allows_trial && !twins.empty() && twins.size() == sources.clips.size()) {
+    warn(data::names_training_clips(data::kTestSetsKey));
+    return;
+  }
+  for (const auto& [clip, twin] : twins) {
+    clip->held_out = {clip->name(), test_clips[twin], data::kTestSetsKey};
+  }
+}
+
+/// Marks the packed clips that the `entries` of `data.exclude` name.
+void hold_out_excluded(PackSources& sources, const std::vector<std::string>& entries) {
+  data::Exclusion exclusion(entries);
+  const auto covers = [&exclusion](const fs::path& path, const std::string& relative) {
+    using Kind = data::FoundClip::Kind;
+    const bool is_file = media::is_video_file(path) || media::is_image_file(path);
+    return exclusion.covers({path, is_file ? Kind::video : Kind::frames, relative, ""});
+  };
+  // Packs of releases up to 0.15.0 record only paths, which do not show where the dataset begins.
+  // An entry that names a folder above all of their clips is taken to lie outside it.
+  std::vector<fs::path> unnamed;
+  for (const PackedClip& clip : sources.clips) {
+    if (!clip.relative) unnamed.push_back(clip.source);
+  }
+  fs::path outside = data::common_folder(unnamed);
+  if (!outside.empty() && !covers(outside, outside)) outside.clear();
+  for (PackedClip& clip : sources.clips) {
+    const fs::path& path = clip.source;
+    const fs::path inside = outside.empty() ? path : path.lexically_relative(outside);
+    if (!covers(path, clip.relative.value_or(inside))) continue;
+    clip.held_out = {clip.name(), path, "data.exclude"};
+  }
+}
+
 }  // namespace
 
 HeldOutOfPacks hold_out_of_packs(const TrainConfig& config, const Warn& warn) {
   const DataConfig& data = config.data;
   PackSources sources = read_pack_sources(data.train);
-  data::Exclusion exclusion(data.train_options.exclude);
   for (PackedClip& clip : sources.clips) {
-    const fs::path& path = clip.source;
-    if (exclusion.covers({.path = path, .relative = path, .name = path.stem()})) {
-      clip.held_out = {clip.name(), path, "data.exclude"};
-    } else if (data.held_out.contains(data::name_in_dataset(clip.name(), data.train))) {
-      clip.held_out = {clip.name(), {}, data::kTestSetsKey};
-    }
+    if (!data.held_out.contains(data::name_in_dataset(clip.name(), data.train))) continue;
+    clip.held_out = {clip.name(), {}, data::kTestSetsKey};
   }
+  hold_out_excluded(sources, data.train_options.exclude);
   std::vector<fs::path> validation;
   if (!data.validation.empty()) {
     const auto found = data::find_dataset(data.validation, config.dataset(data.validation_options));
     for (const data::DatasetClip& clip : found.clips) validation.push_back(clip.hq.path);
   }
   hold_out_set(sources, validation, data::kValidationKey, warn);
-  hold_out_set(sources, with_test_clips({}, config).test_clips, data::kTestSetsKey, warn);
+  const std::vector<fs::path> test_clips = with_test_clips({}, config).test_clips;
+  hold_out_set(sources, test_clips, data::kTestSetsKey, warn);
+  hold_out_sources(sources, test_clips, /*allows_trial=*/data.check_content == false, warn);
 
   std::map<fs::path, fs::path> kept;
   for (const PackedClip& clip : sources.clips) {

@@ -144,15 +144,17 @@ void record_sources(const std::filesystem::path& folder, const TrainConfig& conf
   }
   const auto clips = inputs.empty() ? index_training_set(config).clips : std::vector<data::Clip>();
   data::PackedClips sampled;
+  data::PackedNames names;
   for (std::size_t n = 0; n < std::min(samples, clips.size()); ++n) {
     const data::Clip& clip = clips[data::clip_of_sample(n, clips.size(), config.seed)];
-    sampled.emplace(clip.path.parent_path() / utf8_name(clip.path.filename()),
-                    total_bytes(clip.path));
+    const std::string path = clip.path.parent_path() / utf8_name(clip.path.filename());
+    sampled.emplace(path, total_bytes(clip.path));
+    names[path] = clip.relative;
     inputs.emplace_back(clip.path, media::is_image_file);
     if (clip.lq) inputs.emplace_back(clip.lq->path, media::is_image_file);
   }
   data::require_same_inputs(folder, inputs, config.data.threads);
-  if (adds && !sampled.empty()) data::record_clips(folder, sampled);
+  if (adds && !sampled.empty()) data::record_clips(folder, sampled, names);
 }
 
 /// Of a file all that it says, wherever it lies.
@@ -265,8 +267,8 @@ void keep_released_reading(TrainConfig& config, const std::filesystem::path& wha
     training.validation.clear();
     training.pairs = false;
   }
-  const std::filesystem::path& cache = whole_clips ? what : config.output;
-  std::filesystem::create_directories(cache);
+  const std::filesystem::path cache = whole_clips ? "" : config.output;
+  if (!whole_clips) std::filesystem::create_directories(cache);
   for (const auto& [path, options] :
        {std::pair(config.data.train, training), std::pair(training.validation, validation)}) {
     if (path.empty() || !data::packed_shards(path).empty()) continue;

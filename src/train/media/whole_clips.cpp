@@ -21,6 +21,7 @@
 #include "data/clip_index.h"
 #include "data/decoding_room.h"
 #include "data/media/clip_frames.h"
+#include "data/media/clip_search.h"
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
 #include "media/file_kind.h"
@@ -41,20 +42,34 @@ using Json = nlohmann::ordered_json;
 
 constexpr int kLeastSide = 64;  // of HQ: 16 pixels of LQ
 
-/// What an evaluation set calls its clips: the file's stem, or the path below the set's folder
-/// where two files have the same stem.
-std::vector<std::string> names_of(const std::vector<data::Clip>& clips, const fs::path& root) {
-  std::map<std::string, int> uses;
-  for (const auto& clip : clips) ++uses[clip.path.stem().string()];
+/// Releases up to 0.15.0 cut a folder's name at its last dot, and could put an absolute path into a
+/// name.
+enum class Naming { today, earlier };
+
+/// What an evaluation set calls its clips: a file's stem or a folder's name. Clips with the same
+/// name get their path in the dataset `root` instead.
+std::vector<std::string> names_of(const std::vector<data::Clip>& clips, const fs::path& root,
+                                  Naming naming) {
   std::vector<std::string> names;
+  std::map<std::string, std::vector<fs::path>> namesakes;
   for (const auto& clip : clips) {
-    std::string name = clip.path.stem().string();
-    if (uses[name] > 1) {
-      name = clip.path.lexically_relative(root).string();
-      std::replace_if(
-          name.begin(), name.end(), [](char c) { return c == '/' || c == '.'; }, '_');
+    const bool is_whole = naming == Naming::today && fs::is_directory(clip.path);
+    names.push_back(is_whole ? data::folder_name(clip.path) : clip.path.stem().string());
+    namesakes[names.back()].push_back(fs::absolute(clip.path).lexically_normal());
+  }
+  for (std::size_t i = 0; i < clips.size(); ++i) {
+    std::string& name = names[i];
+    const std::vector<fs::path>& paths = namesakes[name];
+    if (paths.size() == 1) continue;
+    name = clips[i].path.lexically_relative(root);
+    // A list may name clips outside its own folder.
+    if (naming == Naming::today && (name.empty() || name.starts_with("../../"))) {
+      name = fs::absolute(clips[i].path)
+                 .lexically_normal()
+                 .lexically_relative(data::common_folder(paths));
     }
-    names.push_back(name);
+    std::ranges::replace_if(
+        name, [](char c) { return c == '/' || c == '.'; }, '_');
   }
   return names;
 }
@@ -123,6 +138,7 @@ class EvaluationSet {
     try {
       const Json json = read_json<Json>(folder / "set.json");
       for (const Json& entry : json.at("clips")) listed_[entry.at("name")] = entry;
+      has_index_ = json.contains("config");
     } catch (const InvalidJson&) {
       refuse("it does not describe an evaluation set");
     } catch (const Json::exception&) {
@@ -130,11 +146,18 @@ class EvaluationSet {
     }
   }
 
+  /// Whether an earlier run has begun `clip` under this name.
+  bool has(const data::Clip& clip, const std::string& name) const {
+    const auto found = listed_.find(utf8_name(name));
+    if (found == listed_.end()) return fs::exists(hq_path(name)) || fs::exists(lq_path(name, 0));
+    return found->second.value("source", Json()) == utf8_name(clip.path.filename());
+  }
+
   /// Lists a clip. Throws if files of this name are there that this run would make otherwise.
   void add(const data::Clip& clip, const std::string& name) {
     Json entry = {{"name", utf8_name(name)},
                   {"source", utf8_name(clip.path.filename())},
-                  {"bytes", fs::is_regular_file(clip.path) ? fs::file_size(clip.path) : 0},
+                  {"bytes", total_bytes(clip.path)},
                   {"frames", count_of(clip)},
                   {"width", size_of(clip).width},
                   {"height", size_of(clip).height}};
@@ -157,8 +180,10 @@ class EvaluationSet {
     const Json json = {{"program", version()},   {"seed", config_.seed},
                        {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
                        {"reading", static_cast<int>(config_.data.reading)},
-                       {"config", utf8_name(config_.text)}, {"clips", clips}};
+                       {"clips", clips}};
     write_file(folder_ / "set.json", json.dump(1) + "\n");
+    if (!has_index_) return;
+    for (const char* cache : {"index.json", "signatures.cache"}) fs::remove(folder_ / cache);
   }
 
   /// Makes what is missing of a clip. May be called by several threads, each with its own clips.
@@ -247,9 +272,10 @@ class EvaluationSet {
     if (before.value("edited_stage", "") != entry.value("edited_stage", "")) {
       refuse(fmt::format("the degradation's file has changed since clip {} was created", name));
     }
-    for (const char* key : {"source", "bytes", "frames", "width", "height"}) {
+    for (const std::string key : {"source", "bytes", "frames", "width", "height"}) {
       const Json was = before.value(key, entry[key]);
-      if (was == entry[key]) continue;
+      // A folder's size includes files that are not frames, so only its content is compared.
+      if (was == entry[key] || (key == "bytes" && fs::is_directory(input.path()))) continue;
       refuse(fmt::format("clip {} was created with {} {}, not {}", name, key, was.dump(),
                          entry[key].dump()));
     }
@@ -307,6 +333,8 @@ class EvaluationSet {
   WholeClipOptions options_;
   std::shared_ptr<const degrade::Pipeline> pipeline_;  ///< none: bicubic
   std::map<std::string, Json> listed_;                 ///< entries of `set.json` by name
+  /// Releases up to 0.15.0 kept the clip index in the set, with the paths of the sources.
+  bool has_index_ = false;
 };
 
 /// Whether an earlier release began the set. `EvaluationSet` reports a damaged list.
@@ -354,7 +382,8 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
   indexing.each_once = true;
   fs::create_directories(folder);
   indexing.shared = true;
-  data::ClipIndex index = data::index_clips(config.train, indexing, folder / "index.json");
+  // An index holds the paths of the sources, so none is kept in a set, which may be published.
+  data::ClipIndex index = data::index_clips(config.train, indexing, {});
   report_warnings(index, log_warning);
   for (const auto& problem : index.problems) {
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
@@ -390,8 +419,12 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
   }
   const data::ClipIndex index = index_whole_clips(folder, config);
   const auto& clips = index.clips;
-  const std::vector<std::string> names = names_of(clips, config.data.train);
   EvaluationSet set(folder, config, options);
+  std::vector<std::string> names = names_of(clips, config.data.train, Naming::today);
+  const std::vector<std::string> earlier = names_of(clips, config.data.train, Naming::earlier);
+  for (std::size_t i = 0; i < clips.size(); ++i) {
+    if (set.has(clips[i], earlier[i])) names[i] = earlier[i];
+  }
   for (std::size_t i = 0; i < clips.size(); ++i) set.add(clips[i], names[i]);
   set.write_list();
 

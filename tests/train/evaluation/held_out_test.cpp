@@ -8,11 +8,13 @@
 #include <vector>
 
 #include "../forked_programs.h"
+#include "core/files/json_file.h"
 #include "data/packed_samples.h"
 #include "support/error_of.h"
 #include "test_set.h"
 #include "train/media/held_out_clips.h"
 #include "train/media/training_samples.h"
+#include "train/media/whole_clips.h"
 
 namespace oasis::train {
 namespace {
@@ -96,6 +98,55 @@ TEST_F(HeldOutTests, PackedSamplesOfHeldOutAndExcludedClipsAreSkipped) {
   write_packed(folder_ / "trial", load("test/GT"), 2);
   EXPECT_EQ(trained("trial", scored()), (Names{"a.mkv", "b.mkv"}));
   EXPECT_THAT(warnings_, ::testing::HasSubstr("names the training clips"));
+}
+
+TEST_F(HeldOutTests, TheSourcesOfAPackedSetAreLeftOutUnderAnyName) {
+  make_clip("footage/walk/%d.png", "-i test/GT/b.mkv -frames:v 2");
+  ASSERT_EQ(shell("cp videos/copy.mkv footage/run.mkv"), 0);
+  ASSERT_EQ(write_whole_clips(folder_ / "set", load("footage"), {}), 0);
+  const Settings with_set = {key("evaluation.datasets", "set")};
+  const auto with = [&](const std::string& setting) { return Settings{with_set[0], setting}; };
+
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { trained("footage", with_set); }),
+              ::testing::HasSubstr("all clips are left out"));
+  EXPECT_EQ(trained("footage", with("data.check_content=false")), (Names{"run.mkv", "walk"}));
+  EXPECT_THAT(warnings_, ::testing::HasSubstr("names the training clips"));
+
+  // A namesake with other content is no source.
+  ASSERT_EQ(shell("cp -r footage/walk videos/stroll && mv videos/own.mkv videos/run.mkv"), 0);
+  EXPECT_EQ(trained("videos", with_set), Names{"run.mkv"});
+  EXPECT_EQ(trained("videos", with("data.layout=photos")), Names{"run.mkv"});
+  EXPECT_EQ(trained("videos", with("data.check_content=false")), Names{"run.mkv"});
+
+  write_packed(folder_ / "packed", load("videos"), 3);
+  EXPECT_EQ(trained("packed", with_set), Names{"run.mkv"});
+  remove_all(folder_ / "videos");
+  EXPECT_EQ(trained("packed", with_set), Names{"run.mkv"});
+
+  write_packed(folder_ / "trial", load("footage"), 2);
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { trained("trial", with_set); }),
+              ::testing::HasSubstr("or set data.check_content=false"));
+  EXPECT_EQ(trained("trial", with("data.check_content=false")), (Names{"run.mkv", "walk"}));
+}
+
+TEST_F(HeldOutTests, AnExcludedNameMatchesOnlyWithinTheDatasetOfAPack) {
+  ASSERT_EQ(shell("mkdir -p old/clips/old && mv videos/own.mkv old/clips && "
+                  "mv videos/copy.mkv old/clips/old"),
+            0);
+  make_clip("old/clips/old.v2/%d.png", "-i test/GT/b.mkv -frames:v 2");
+  const Settings exclude = {"data.exclude=old"};
+  const Names rest = {"old.v2", "own.mkv"};
+  EXPECT_EQ(trained("old/clips", exclude), rest);
+  write_packed(folder_ / "packed", load("old/clips"), 3);
+  EXPECT_EQ(trained("packed", exclude), rest);
+  EXPECT_EQ(trained("packed", {"data.exclude=clips"}).size(), 3U);
+
+  // Releases up to 0.15.0 recorded no names.
+  auto record = read_json(folder_ / "packed/samples.json");
+  ASSERT_EQ(record.erase("names"), 1U);
+  write_file("packed/samples.json", record.dump());
+  EXPECT_EQ(trained("packed", exclude), rest);
+  EXPECT_EQ(trained("packed", {"data.exclude=clips/own"}), (Names{"copy.mkv", "old.v2"}));
 }
 
 TEST_F(HeldOutTests, PackedClipsOfOneNameAreRefusedOnlyIfOneIsHeldOut) {

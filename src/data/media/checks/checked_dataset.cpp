@@ -4,15 +4,15 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
+#include <string>
 
-#include "core/files/json_file.h"
 #include "core/files/utf8_name.h"
 #include "core/interrupt.h"
 #include "data/media/checks/held_out.h"
 #include "data/media/checks/same_content.h"
 #include "data/media/checks/sibling_copies.h"
 #include "data/media/frame_pairing.h"
+#include "data/media/packed_set.h"
 #include "data/media/pair_matrix.h"
 #include "oasis/core/error.h"
 
@@ -26,27 +26,14 @@ bool is_same_entry(const DatasetClip& first, const DatasetClip& second) {
   return first.hq.path == second.hq.path && lq_of(first) == lq_of(second);
 }
 
-/// Returns the file names of the clips in a `set.json`; empty if the file is missing or was not
-/// written by `oasis-data pack`.
-std::set<std::string> packed_names(const fs::path& record) try {
-  std::set<std::string> names;
-  const auto json = read_json(record);
-  for (const auto& clip : json.at("clips")) {
-    if (clip.contains("variants")) names.insert(clip.at("name").get<std::string>() + ".mkv");
-  }
-  return names;
-} catch (const std::exception&) {
-  return {};
-}
-
-/// Whether the clips are SET/hq/NAME and SET/lq/seedN/NAME. `sets` caches `packed_names`.
-bool is_packed(ClipRefs pair, std::map<fs::path, std::set<std::string>>& sets) {
+/// Whether the clips are SET/hq/NAME and SET/lq/seedN/NAME. `sets` caches `read_set_sources`.
+bool is_packed(ClipRefs pair, std::map<fs::path, std::map<std::string, SetSource>>& sets) {
   std::error_code error;
   const fs::path hq = fs::canonical(pair.first->path, error), name = hq.filename();
   const fs::path lq = fs::canonical(pair.second->path, error), set = hq.parent_path().parent_path();
   if (hq != set / "hq" / name || lq != set / "lq" / lq.parent_path().filename() / name)
     return false;
-  if (!sets.contains(set)) sets[set] = packed_names(set / "set.json");
+  if (!sets.contains(set)) sets[set] = read_set_sources(set);
   return sets[set].contains(utf8_name(name));
 }
 
@@ -93,7 +80,7 @@ std::string describe_pair_changes(const std::vector<DatasetClip>& clips) {
 }  // namespace
 
 void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signatures) {
-  std::map<fs::path, std::set<std::string>> sets;
+  std::map<fs::path, std::map<std::string, SetSource>> sets;
   std::vector<DatasetClip*> stated;
   std::vector<ClipRefs> pairs;
   for (DatasetClip& clip : dataset.clips) {

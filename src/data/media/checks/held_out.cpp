@@ -18,6 +18,7 @@
 #include "core/interrupt.h"
 #include "data/media/checks/same_content.h"
 #include "data/media/frame_pairing.h"
+#include "data/media/packed_set.h"
 #include "oasis/core/error.h"
 
 namespace oasis::data {
@@ -89,6 +90,17 @@ class LeakSearch {
       : signatures_(signatures), twins_(training.clips.size()) {
     for (const DatasetClip& clip : training.clips) training_.push_back(&clip.hq);
     for (const DatasetClip& clip : validation.clips) validation_.push_back(&clip.hq);
+  }
+
+  /// Finds the training clips from which `oasis-data pack --whole` made the held-out clips.
+  void find_sources(Twin::Evidence evidence) {
+    std::vector<fs::path> paths;
+    for (const FoundClip* clip : validation_) paths.push_back(clip->path);
+    SetSources sources(paths);
+    for (std::size_t i = 0; i < training_.size(); ++i) {
+      const auto clip = sources.made_from(training_[i]->path);
+      if (clip) twins_[i] = {validation_[*clip], evidence};
+    }
   }
 
   std::vector<Twin> run(const DatasetOptions& options) {
@@ -239,7 +251,13 @@ void find_overlaps(Dataset& training, const Dataset& held, const std::string& ke
                    const DatasetOptions& options, Signatures& signatures,
                    std::vector<Overlap>& overlaps) {
   training.sampled |= is_sampled(held.clips.size(), options.content_check());
-  const std::vector<Twin> twins = LeakSearch(training, held, signatures).run(options);
+  LeakSearch search(training, held, signatures);
+  if (key == kTestSetsKey) {
+    // A trial on the sources alone must be asked for, since nothing shows that they are test clips.
+    const bool allows_trial = options.check == ContentCheck::off;
+    search.find_sources(allows_trial ? Twin::Evidence::same_file : Twin::Evidence::same_bytes);
+  }
+  const std::vector<Twin> twins = search.run(options);
   const auto same_files = std::ranges::count(twins, Twin::Evidence::same_file, &Twin::evidence);
   if (same_files > 0 && same_files == std::ssize(twins)) {
     training.warnings.push_back(names_training_clips(key));

@@ -7,10 +7,11 @@
 
 namespace oasis::data {
 
-/// Moves the clips of `training` that are validation or test clips of `options`, or exact copies of
-/// them, to `training.held_out`. Clips that only look alike get a finding. If a set names every
-/// training file itself, as in a quick trial, it holds out nothing and adds a warning. `source` is
-/// the path of `training`.
+/// Moves the clips of `training` that are validation or test clips of `options`, exact copies of
+/// them, or the sources of a packed test set to `training.held_out`. Clips that only look alike get
+/// a finding. If a set names every training file itself, as in a quick trial, it holds out nothing
+/// and adds a warning. Without content checks, so does a set that was packed from all of them.
+/// `source` is the path of `training`.
 ///
 /// Even if only a sample of the clips is compared, clips with equal names and byte-for-byte copies
 /// are checked.
