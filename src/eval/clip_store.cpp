@@ -51,7 +51,7 @@ void ClipStore::save(const ClipResult& result, const std::string& key) {
 std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
                      const std::string& weights) {
   // The version of the cache. Increase it when the same clips get other scores, or are refused.
-  std::string key = "oasis-eval 2\n";
+  std::string key = "oasis-eval 3\n";
   for (const fs::path& path : {pair.output, pair.reference, pair.input}) {
     key += fmt::format("{} {}\n", fs::weakly_canonical(path).string(), file_stamp(path));
   }
