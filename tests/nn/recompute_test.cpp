@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "nn/layers.h"
+#include "oasis/core/error.h"
 
 namespace oasis::nn {
 namespace {
@@ -63,6 +64,12 @@ TEST_F(RecomputeTest, WithoutGradientsItIsACall) {
   const torch::NoGradGuard no_grad;
   EXPECT_FALSE(recompute(f, {x_, side_}, {weight_}).requires_grad());
   EXPECT_EQ(calls_, 1);
+}
+
+TEST_F(RecomputeTest, ASecondDerivativeIsRefused) {
+  const auto f = [this](const std::vector<at::Tensor>& in) { return part(in); };
+  const at::Tensor out = recompute(f, {x_, side_}, {weight_}).sum();
+  EXPECT_THROW(torch::autograd::grad({out}, {x_}, {}, true, /*create_graph=*/true), Error);
 }
 
 TEST_F(RecomputeTest, BothRunsNormaliseAlike) {

@@ -106,6 +106,8 @@ at::Tensor GradientBuckets::finish() {
   for (Bucket& bucket : buckets_) bucket.missing = 0;
   send_complete_buckets();
   comm_->finish_sums();
+  next_ = 0;
+  sending_ = false;
   if (comm_->world() > 1) flat_.div_(comm_->world());
   return flat_;
 }
