@@ -54,6 +54,7 @@ class PythonTerm final : public train::LossTerm {
 
   nn::NamedTensors trained() const override { return tensors("trained"); }
   nn::NamedTensors buffers() const override { return tensors("buffers"); }
+  nn::NamedTensors frozen_buffers() const override { return tensors("frozen_buffers"); }
   nn::NamedTensors frozen() const override { return tensors("frozen"); }
 
   void after_first_update() const override {

@@ -1,9 +1,10 @@
 """Losses and critics that are written in Python, as the C++ trainer needs them."""
 
 import abc
-import contextlib
 import dataclasses
-from collections.abc import Callable, Iterable, Iterator, Mapping
+import random
+import sys
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
 import torch
@@ -51,11 +52,9 @@ Loss = Callable[[LossInputs], Tensor]
 class Critic(nn.Module, abc.ABC):
     """A loss whose network is trained with the model, such as a GAN's discriminator.
 
-    It runs in training mode. The trainer optimizes the parameters that require gradients, and saves them and the
-    buffers in its checkpoints. Both methods return a scalar tensor.
-
-    Do not use `torch.utils.checkpoint` in it. The parameters are frozen only during the call of `model_loss`, and a
-    repeated forward pass would find them trainable.
+    Its modules keep the modes that you give them, so a backbone in `eval()` stays so. The trainer optimizes the
+    parameters that require gradients, and saves them and the buffers in its checkpoints. During the run, those
+    parameters are frozen except in `critic_loss`. Both methods return a scalar tensor.
     """
 
     @abc.abstractmethod
@@ -84,15 +83,31 @@ class Term(NamedTuple):
     skips_critic_steps: bool = False
 
 
-@contextlib.contextmanager
-def _without_gradients(parameters: list[Tensor]) -> Iterator[None]:
-    for parameter in parameters:
-        parameter.requires_grad_(False)
-    try:
-        yield
-    finally:
-        for parameter in parameters:
-            parameter.requires_grad_(True)
+def seed_generators() -> None:
+    """Seeds `random` and NumPy from the seed that the trainer has just given to torch."""
+    random.seed(torch.initial_seed())
+    if numpy := sys.modules.get("numpy"):  # torch imports it if it is installed
+        numpy.random.seed(random.getrandbits(32))
+
+
+class _WithGradients(torch.autograd.Function):
+    """Returns a `value` whose gradients with respect to `parameters` have already been computed."""
+
+    @staticmethod
+    def forward(context: Any, value: Tensor, gradients: list[Tensor], *parameters: Tensor) -> Tensor:
+        context.save_for_backward(*gradients)
+        return value.clone()
+
+    @staticmethod
+    def backward(context: Any, *factors: Tensor) -> Any:
+        return None, None, *(gradient.mul_(factors[0].to(gradient.device)) for gradient in context.saved_tensors)
+
+
+def _call(term: Term, inputs: LossInputs) -> Tensor:
+    value = term.function(inputs)
+    if not isinstance(value, Tensor):
+        raise TypeError(f"loss '{term.name}' must return a scalar tensor, not {type(value).__name__}")
+    return value
 
 
 def _detached(inputs: LossInputs) -> LossInputs:
@@ -109,8 +124,18 @@ def _distinct(named: Iterable[tuple[str, Tensor]], without: Iterable[Tensor] = (
     return {name: tensor for tensor, name in names.items() if tensor not in left_out}
 
 
+def _is_frozen_network(module: nn.Module, trained: set[Tensor]) -> bool:
+    parameters = set(module.parameters())
+    return bool(parameters) and not parameters & trained
+
+
 class Losses:
-    """The result of the user's function `losses`. It freezes every module that is not a critic."""
+    """The result of the user's function `losses`. It freezes every module that is not part of a critic.
+
+    Gradient checkpointing repeats parts of a loss during the trainer's backward pass, which must not train a critic. So
+    the critics are frozen except in `critic_loss`, whose backward pass runs at once. The trainer gets aliases of their
+    parameters, which share the memory and always require gradients.
+    """
 
     def __init__(self, losses: Mapping[str, Loss]) -> None:
         if not isinstance(losses, Mapping):
@@ -128,16 +153,25 @@ class Losses:
             else:
                 raise TypeError(f"loss '{name}' must be a function, a module or a Critic, not {type(loss).__name__}")
 
-        # The critics come last, because a frozen loss may contain a critic's network, as for feature matching.
-        self._trained = list(self.trained().values())
-        for module in self._modules.values():
-            module.eval()
-            module.requires_grad_(False).zero_grad()
-        for critic in self._critics.values():
-            critic.train()
-        for parameter in self._trained:
-            parameter.requires_grad_(True)
+        named = (item for name, critic in self._critics.items() for item in critic.named_parameters(name))
+        self._trained = _distinct((name, parameter) for name, parameter in named if parameter.requires_grad)
+        self._aliases: dict[str, Tensor] = {}
         self._buffer_layout = {name: (buffer.shape, buffer.dtype) for name, buffer in self._saved_buffers().items()}
+        trained = set(self._trained.values())
+        parts = {
+            path: part for name, critic in self._critics.items() for path, part in critic.named_modules(prefix=name)
+        }
+        frozen_networks = (f"{path}." for path, part in parts.items() if _is_frozen_network(part, trained))
+        self._frozen_prefixes = (*frozen_networks, *(f"{name}." for name in self._modules if name not in self._critics))
+
+        # A frozen loss may contain a critic's network, as for feature matching.
+        modes = {part: part.training for part in parts.values()}
+        for name, module in self._modules.items():
+            if name not in self._critics:
+                module.eval()
+            module.requires_grad_(False).zero_grad()
+        for part, mode in modes.items():
+            part.training = mode
 
     def move_to(self, device: torch.device) -> None:
         """Moves all modules."""
@@ -149,20 +183,33 @@ class Losses:
             for tensor in (*module.parameters(), *module.buffers()):
                 if tensor.layout == torch.strided and 0 in tensor.stride():
                     tensor.data = tensor.data.contiguous()
-        self._trained = list(self.trained().values())
+        # Moving a module can replace its parameters.
+        parameters = {k: v for name, critic in self._critics.items() for k, v in critic.named_parameters(name)}
+        self._trained = {name: parameters[name] for name in self._trained}
+        self._aliases = {name: parameter.detach().requires_grad_() for name, parameter in self._trained.items()}
+
+    def unfreeze_critics(self, unfreeze: bool = True) -> None:
+        """Sets whether the critics' trained parameters require gradients. Call it at the end of the run."""
+        for parameter in self._trained.values():
+            parameter.requires_grad_(unfreeze)
 
     def trained(self) -> dict[str, Tensor]:
-        """The critics' parameters that require gradients."""
-        named = (item for name, critic in self._critics.items() for item in critic.named_parameters(name))
-        return _distinct((name, parameter) for name, parameter in named if parameter.requires_grad)
+        """The aliases of the critics' trained parameters. Call `move_to` first."""
+        return self._aliases
 
     def _saved_buffers(self) -> dict[str, Tensor]:
-        saved = {key for name, critic in self._critics.items() for key in critic.state_dict(prefix=f"{name}.")}
-        named = (item for name, critic in self._critics.items() for item in critic.named_buffers(name))
-        return _distinct((name, buffer) for name, buffer in named if name in saved)
+        modules = self._critics | self._modules  # A buffer that a frozen loss shares has the critic's name.
+        saved = {key for name, module in modules.items() for key in module.state_dict(prefix=f"{name}.")}
+        if extra := [key.removesuffix("._extra_state") for key in saved if key.endswith("._extra_state")]:
+            raise TypeError(
+                f"module '{min(extra)}' defines get_extra_state, but a checkpoint holds only parameters and buffers: "
+                "keep that state in a buffer"
+            )
+        named = (item for name, module in modules.items() for item in module.named_buffers(name))
+        return _distinct((name, buffer) for name, buffer in named if name in saved and buffer.layout == torch.strided)
 
-    def buffers(self) -> dict[str, Tensor]:
-        """The critics' persistent buffers."""
+    def buffers(self, *, frozen: bool) -> dict[str, Tensor]:
+        """The persistent buffers of either the frozen losses and the critics' frozen networks, or of the rest."""
         buffers = self._saved_buffers()
         layout = {name: (buffer.shape, buffer.dtype) for name, buffer in buffers.items()}
         if changed := layout.items() ^ self._buffer_layout.items():
@@ -170,14 +217,14 @@ class Losses:
                 f"buffer '{min(name for name, _ in changed)}' must keep its shape and dtype during training, because "
                 "it is saved; register a cache with persistent=False"
             )
-        return buffers
+        return {name: buffer for name, buffer in buffers.items() if name.startswith(self._frozen_prefixes) == frozen}
 
     def frozen(self) -> dict[str, Tensor]:
         """All other parameters and buffers of the modules."""
         named: list[tuple[str, Tensor]] = []
         for name, module in self._modules.items():
             named += [*module.named_parameters(name), *module.named_buffers(name)]
-        return _distinct(named, without=[*self._trained, *self.buffers().values()])
+        return _distinct(named, without=[*self._trained.values(), *self._saved_buffers().values()])
 
     def needs(self) -> dict[str, int]:
         """The fields of the trainer's `ExtensionNeeds`."""
@@ -185,9 +232,11 @@ class Losses:
         def total(attribute: str, default: int = 0) -> int:
             return sum(int(getattr(loss, attribute, default)) for loss in self._losses.values())
 
+        # The trained parameters stand for `_critic_value`'s copy of their gradients.
+        held = self.frozen() | self._saved_buffers() | self._trained
         return {
-            "trained_parameters": sum(parameter.numel() for parameter in self._trained),
-            "frozen_bytes": sum(tensor.nbytes for tensor in (self.frozen() | self.buffers()).values()),
+            "trained_parameters": sum(parameter.numel() for parameter in self._trained.values()),
+            "frozen_bytes": sum(tensor.nbytes for tensor in held.values()),
             "activation_bytes": total("activation_bytes"),
             "velocity_calls": total("velocity_calls"),
             "frames": total("needs_frames", True),
@@ -196,13 +245,24 @@ class Losses:
 
     def compute(self, term: Term, inputs: LossInputs) -> Tensor | None:
         """Returns the value of one term, or None if this step skips it."""
+        if term is self.terms[0]:
+            seed_generators()
         if term.skips_critic_steps and not inputs.updates_model:
             return None
-        if term.trains_critic:
-            value = term.function(_detached(inputs))
-        else:
-            with _without_gradients(self._trained):
-                value = term.function(inputs)
-        if not isinstance(value, Tensor):
-            raise TypeError(f"loss '{term.name}' must return a scalar tensor, not {type(value).__name__}")
-        return value
+        try:
+            return self._critic_value(term, inputs) if term.trains_critic else _call(term, inputs)
+        finally:
+            self.unfreeze_critics(False)  # after any loss, since one may freeze and unfreeze a critic itself
+
+    def _critic_value(self, term: Term, inputs: LossInputs) -> Tensor:
+        self.unfreeze_critics()
+        value = _call(term, _detached(inputs))
+        if value.requires_grad and value.dim() == 0:  # The trainer refuses other shapes.
+            value.backward()  # type: ignore[no-untyped-call]
+        gradients: dict[Tensor, Tensor] = {}
+        for name, parameter in self._trained.items():
+            self._aliases[name].data = parameter.data  # The loss may have assigned to `data`.
+            if parameter.grad is not None:
+                gradients[self._aliases[name]], parameter.grad = parameter.grad, None
+        linked: Tensor = _WithGradients.apply(value.detach(), list(gradients.values()), *gradients)  # type: ignore[no-untyped-call]
+        return linked

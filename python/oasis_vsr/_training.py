@@ -16,19 +16,21 @@ import torch
 from torch import Tensor
 
 from ._library import StrPath, callback
-from ._losses import Loss, Losses, LossInputs
+from ._losses import Loss, Losses, LossInputs, seed_generators
 from ._overrides import Overrides, assignments
 from ._settings import Settings
 
 
 @dataclasses.dataclass
 class StepInfo:
-    """The argument of `on_step`, which is called on every rank after each optimizer step, without gradients.
+    """The argument of `on_step`, which is called on every rank after each step and its validation, without gradients.
 
     Attributes:
         step: The optimizer steps so far, this one included.
         rank: The rank of this process.
-        values: The step's row of `log.csv`, averaged over all ranks: "loss", "loss/NAME", "rate" and others.
+        values: The step's values in `log.csv`, the same on all ranks: "loss", "loss/NAME", "rate" and others. Every
+            `train.validate_every` steps and at the last one, they include the scores "validation/METRIC" and
+            "evaluation/SET/METRIC". A step of the critics alone has no "loss".
         stop: Set it to True, on any rank, to end the run after this step. The run then validates, saves a checkpoint
             and writes the model. If it is resumed later, it continues to `train.steps`.
     """
@@ -77,6 +79,8 @@ def _running(losses: MakeLosses | None, on_step: OnStep | None) -> Iterator[tupl
     try:
         yield losses is not None, on_step is not None
     finally:
+        if hasattr(_RUN, "losses"):
+            _RUN.losses.unfreeze_critics()
         vars(_RUN).clear()  # frees the losses' networks
         _RUNNING.release()
 
@@ -84,6 +88,7 @@ def _running(losses: MakeLosses | None, on_step: OnStep | None) -> Iterator[tupl
 @callback("create_losses(str settings) -> ((str, bool)[], Dict(str, int))")
 def _create_losses(settings: str) -> tuple[list[tuple[str, bool]], dict[str, int]]:
     _RUN.settings = Settings.from_json(settings)
+    seed_generators()
     _RUN.losses = Losses(_RUN.make_losses(_RUN.settings))
     return [(term.name, term.trains_critic) for term in _RUN.losses.terms], _RUN.losses.needs()
 
@@ -96,7 +101,9 @@ def _move_losses(device: torch.device) -> None:
 @callback("loss_tensors(str kind) -> Dict(str, Tensor)")
 def _loss_tensors(kind: str) -> dict[str, Tensor]:
     losses = _RUN.losses
-    return {"trained": losses.trained, "buffers": losses.buffers, "frozen": losses.frozen}[kind]()
+    if kind in ("buffers", "frozen_buffers"):
+        return losses.buffers(frozen=kind == "frozen_buffers")
+    return losses.trained() if kind == "trained" else losses.frozen()
 
 
 @callback("compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model) -> Tensor?")
@@ -157,7 +164,8 @@ def train(
     """Trains in this process, as in a notebook.
 
     Ctrl-C finishes the step, saves a checkpoint, and raises KeyboardInterrupt. A second Ctrl-C interrupts your Python
-    code at once, without saving. A mistake in the configuration raises ValueError. The run seeds torch's generators.
+    code at once, without saving. A mistake in the configuration raises ValueError. The run seeds torch's generators,
+    and with `losses` also `random` and NumPy.
 
     Args:
         config: A YAML file, or the name of a bundled one such as `"stage1.yaml"` (docs/configuration.md).

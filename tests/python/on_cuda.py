@@ -12,6 +12,7 @@ import torch
 from torch.testing import assert_close
 
 import oasis_vsr as ov
+from habits import Checkpointed, Gan, late
 from small_run import example, logged, train, write_pipeline, write_test_set
 from support import ROOT, make_clip, run
 from test_attention import GRID, masked, operands, routed, with_gradients
@@ -80,6 +81,19 @@ def test_a_python_loss_and_critic_give_the_values_of_the_cpu() -> None:
     for name in ("loss/own", "loss/gan", "loss/gan_critic", "grad_norm/dit", "grad_norm/gan"):
         assert logged(name, "gpu") == pytest.approx(logged(name, "cpu"), rel=1e-2), name
     assert torch.cuda.current_device() == 0
+
+
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")
+@pytest.mark.usefixtures("training_inputs")
+def test_checkpointing_critics_and_a_cpu_scalar_give_the_values_of_the_cpu() -> None:
+    def losses(_: object) -> dict[str, object]:
+        return {"gan": Gan(Checkpointed(False)), "reentrant": Gan(Checkpointed(True)), "late": late}
+
+    for output, device in (("cpu", "cpu"), ("gpu", str(GPU))):
+        train(f"output={output}", "batch.global=1", device=device, losses=losses)
+    assert logged("loss/late", "gpu")[1] == 0
+    for name in ("loss", "loss/late", "loss/gan_critic", "grad_norm", "grad_norm/gan", "grad_norm/reentrant"):
+        assert logged(name, "gpu") == pytest.approx(logged(name, "cpu"), rel=1e-2), name
 
 
 @pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")

@@ -118,7 +118,7 @@ def test_no_gradient_of_a_model_loss_reaches_a_critic() -> None:
             features: Tensor = self[0](ov.images(inputs.video))
             return features.square().mean()
 
-    critic = Idle().eval()
+    critic = Idle()
     train(*ONLY_PYTHON, losses=lambda _: {"judge": critic, "matching": Matching(critic.net)})
     assert logged("grad_norm/judge") == {1: 0}
     assert logged("grad_norm/dit")[1] > 0

@@ -1,0 +1,149 @@
+"""Ordinary PyTorch habits in losses and critics. test_habits.py trains with each row of `HABITS`."""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+import torch
+import torch.nn.functional as F
+from torch import Tensor, nn
+from torch.nn.utils.parametrizations import spectral_norm
+from torch.utils.checkpoint import checkpoint
+
+import oasis_vsr as ov
+from plain_loop import TIMESTEP
+
+
+def layers() -> nn.Sequential:
+    # A linear layer saves other tensors if it is frozen, which the non-reentrant `checkpoint` notices.
+    return nn.Sequential(nn.Conv2d(3, 4, 8, 8), nn.Flatten(2), nn.Linear(64, 8), nn.GELU(), nn.Linear(8, 8))
+
+
+def backbone() -> nn.Module:
+    return nn.Sequential(layers(), nn.BatchNorm1d(4), nn.Dropout(0.5)).eval().requires_grad_(False)
+
+
+class Checkpointed(nn.Module):
+    """Checkpoints all layers but the first, whose output requires a gradient, as the reentrant form needs."""
+
+    def __init__(self, reentrant: bool, network: nn.Sequential | None = None) -> None:
+        super().__init__()
+        self.reentrant, self.network = reentrant, network or layers()
+
+    def forward(self, images: Tensor) -> Any:
+        return checkpoint(self.network[1:], self.network[0](images), use_reentrant=self.reentrant)
+
+
+class Gan(ov.Critic):
+    def __init__(self, body: nn.Module | None = None) -> None:
+        super().__init__()
+        self.body, self.head = body or layers(), nn.Linear(8, 1)
+
+    def forward(self, clip: Tensor) -> Any:
+        return self.head(self.body(ov.images(clip)))
+
+    def model_loss(self, inputs: ov.LossInputs) -> Tensor:
+        return F.softplus(-self.forward(inputs.video)).mean()
+
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        return F.softplus(-self.forward(inputs.hq)).mean() + F.softplus(self.forward(inputs.video)).mean()
+
+
+class Features(nn.Module):
+    def __init__(self, network: nn.Module) -> None:
+        super().__init__()
+        self.network = network
+
+    def forward(self, inputs: ov.LossInputs) -> Tensor:
+        return 100 * F.mse_loss(self.network(ov.images(inputs.video)), self.network(ov.images(inputs.hq)))
+
+
+class R1(Gan):
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        real = inputs.hq.detach().requires_grad_()
+        (gradient,) = torch.autograd.grad(self.forward(real).sum(), real, create_graph=True)
+        return super().critic_loss(inputs) + gradient.square().sum()
+
+
+class Autocast(Gan):
+    def forward(self, clip: Tensor) -> Any:
+        with torch.autocast("cpu", torch.bfloat16):
+            return super().forward(clip).float()
+
+
+class Toggling(Gan):
+    """Freezes itself for the model's loss, as most GAN code does."""
+
+    def model_loss(self, inputs: ov.LossInputs) -> Tensor:
+        self.requires_grad_(False)
+        return super().model_loss(inputs)
+
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        self.requires_grad_(True)
+        return super().critic_loss(inputs)
+
+
+class LateGan(Gan):
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        return super().critic_loss(inputs) if inputs.step > 0 else torch.tensor(0.0)
+
+
+class Balanced(nn.Module):
+    mean: Tensor
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.register_buffer("mean", torch.ones(()))
+
+    def forward(self, inputs: ov.LossInputs) -> Tensor:
+        error = F.mse_loss(inputs.video, inputs.hq)
+        self.mean.data.lerp_(error.detach(), 0.5)
+        return error / self.mean.clone()
+
+
+def late(inputs: ov.LossInputs) -> Tensor:
+    return F.mse_loss(inputs.video, inputs.hq) if inputs.step > 0 else torch.tensor(0.0)
+
+
+def checkpointed_velocity(reentrant: bool, inputs: ov.LossInputs) -> Tensor:
+    velocity: Tensor = checkpoint(inputs.velocity, inputs.latent, torch.tensor([TIMESTEP]), use_reentrant=reentrant)
+    return velocity.square().mean() + (inputs.latent - 1).square().mean()
+
+
+def sharing(body: nn.Module) -> dict[str, Any]:
+    return {"gan": Gan(body), "features": Features(body)}
+
+
+def with_spectral_norm() -> dict[str, Any]:
+    body = layers()
+    spectral_norm(body[0])
+    torch.nn.utils.spectral_norm(body[2])
+    return {"gan": Gan(body)}
+
+
+def with_unused_parameter() -> dict[str, Any]:
+    critic = Gan()
+    critic.spare = nn.Linear(2, 2)
+    return {"gan": critic}
+
+
+# Each row makes the result of a user's function `losses`. The frames are 64x64.
+HABITS: dict[str, Callable[[], dict[str, Any]]] = {
+    "checkpoint_in_critic": lambda: {"gan": Gan(Checkpointed(False))},
+    "reentrant_in_critic": lambda: {"gan": Gan(Checkpointed(True))},
+    "checkpoint_in_frozen_loss": lambda: {"features": Features(Checkpointed(False))},
+    "reentrant_in_frozen_loss": lambda: {"features": Features(Checkpointed(True))},
+    "checkpoint_around_velocity": lambda: {"own": partial(checkpointed_velocity, False)},
+    "reentrant_around_velocity": lambda: {"own": partial(checkpointed_velocity, True)},
+    "frozen_backbone": lambda: {"gan": Gan(backbone())},
+    "shared_frozen_backbone": lambda: sharing(backbone()),
+    "feature_matching": lambda: sharing(layers()),
+    "spectral_norm": with_spectral_norm,
+    "r1": lambda: {"gan": R1()},
+    "unused_parameter": with_unused_parameter,
+    "autocast": lambda: {"gan": Autocast()},
+    "critic_that_freezes_itself": lambda: {"gan": Toggling()},
+    "running_mean": lambda: {"balanced": Balanced()},
+    "warm_up": lambda: {"late": late},
+    "warm_up_of_critic": lambda: {"gan": LateGan()},
+}

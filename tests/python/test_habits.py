@@ -1,0 +1,135 @@
+"""Each habit of habits.py has the same effect in the trainer as in the loop of plain_loop.py."""
+
+import dataclasses
+import multiprocessing
+import os
+import re
+import shutil
+import socket
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import pytest
+import torch
+from torch import Tensor
+
+import oasis_vsr as ov
+from habits import HABITS
+from plain_loop import EPS, LR, WEIGHT_DECAY, Sample, modules_of, train_plainly
+from support import ROOT, run
+
+STEPS = 3
+BUCKET_BYTES = 25 << 20  # kGradientBucketBytes
+
+
+@dataclasses.dataclass
+class Setup:
+    config: Path
+    start: Path
+    weights: dict[str, Tensor]
+    batches: list[list[Sample]]
+    processes: list[ProcessPoolExecutor]
+
+
+def write_start(folder: Path) -> dict[str, Tensor]:
+    """Writes a model that fills more than one gradient bucket, and in which every parameter has a gradient."""
+    run("oasis-convert", "init", "--size", "nano", folder / "like")
+    (folder / "like/head_map.yaml").unlink(missing_ok=True)
+    card = folder / "like/model.yaml"
+    card.write_text(re.sub(r"ffn_dim: \d+", "ffn_dim: 26624", card.read_text()))
+    run("oasis-convert", "init", "--like", folder / "like", folder / "new")
+    run(sys.executable, ROOT / "tests/mock_cuda/add_prompt", folder / "new")
+    network = ov.load(folder / "new")
+    generator = torch.Generator().manual_seed(0)
+    for tensor in network.state_dict().values():
+        if not tensor.any():
+            tensor.normal_(std=0.05, generator=generator)
+    network.save(folder / "start")
+    assert sum(parameter.nbytes for parameter in network.dit.parameters()) > BUCKET_BYTES
+    return ov.load(folder / "start").state_dict()
+
+
+@pytest.fixture(scope="module")
+def setup(training_folder: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Setup]:
+    folder = tmp_path_factory.mktemp("habits")
+    weights = write_start(folder)
+    (folder / "config.yaml").write_text(f"""
+        base: {training_folder}/config.yaml
+        start: {folder}/start
+        train: {{parts: dit, steps: {STEPS}, save_every: {STEPS - 1}, keep_last: 2}}
+        data: {{train: {training_folder}/clip.mkv}}
+        loss: {{pixel: mse}}
+        optimizer: {{lr: {LR}, eps: {EPS}, weight_decay: {WEIGHT_DECAY}, clip: off}}
+    """)
+    batches: list[list[Sample]] = [[] for _ in range(STEPS)]
+
+    def record(inputs: ov.LossInputs) -> Tensor:
+        batches[inputs.step].append((inputs.lq, inputs.hq))
+        return torch.zeros(())
+
+    ov.train(folder / "config.yaml", [f"output={folder}/run"], "cpu", lambda _: {"record": record})
+    # The two ranks serve all tests, since each process has to import torch.
+    spawn = multiprocessing.get_context("spawn")
+    with ProcessPoolExecutor(1, spawn) as first, ProcessPoolExecutor(1, spawn) as second:
+        yield Setup(folder / "config.yaml", folder / "start", weights, batches, [first, second])
+    shutil.rmtree(folder)
+
+
+def make_losses(habit: str) -> dict[str, Any]:
+    torch.manual_seed(1)
+    return HABITS[habit]()
+
+
+def train_rank(config: Path, output: Path, habit: str, environment: dict[str, str]) -> None:
+    os.environ.update(environment)
+    losses = make_losses(habit)
+    ov.train(config, [f"output={output}"], "cpu", lambda _: losses, resume=True)
+    torch.save(modules_of(losses).state_dict(), output / f"losses-{environment.get('RANK', 0)}.pt")
+
+
+def train(setup: Setup, output: Path, habit: str, ranks: int) -> dict[str, Tensor]:
+    """Trains or resumes a run, and returns the tensors of its model and of its last rank's losses."""
+    if ranks == 1:
+        train_rank(setup.config, output, habit, {})
+    else:
+        with socket.create_server(("127.0.0.1", 0)) as unused:
+            job = {"WORLD_SIZE": "2", "MASTER_ADDR": "127.0.0.1", "MASTER_PORT": str(unused.getsockname()[1])}
+        started = [
+            process.submit(train_rank, setup.config, output, habit, job | {"RANK": str(i), "LOCAL_RANK": str(i)})
+            for i, process in enumerate(setup.processes)
+        ]
+        errors = [future.exception() for future in started]
+        assert errors == [None, None]
+    of_losses: dict[str, Tensor] = torch.load(output / f"losses-{ranks - 1}.pt")
+    return ov.load(output / "model").state_dict() | of_losses
+
+
+@pytest.fixture
+def output(tmp_path: Path) -> Iterator[Path]:
+    yield tmp_path / "run"
+    shutil.rmtree(tmp_path / "run")  # Each run takes 200 MB.
+
+
+@pytest.mark.filterwarnings("ignore:None of the inputs have requires_grad")
+@pytest.mark.parametrize("ranks", [1, 2])
+@pytest.mark.parametrize("habit", HABITS)
+def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, output: Path, habit: str, ranks: int) -> None:
+    start = setup.weights | modules_of(make_losses(habit)).state_dict()
+    expected = train_plainly(setup.start, make_losses(habit), setup.batches, ranks)
+    found = train(setup, output, habit, ranks)
+    assert found.keys() == expected.keys()
+    wrong = {}
+    for name, tensor in expected.items():
+        update, error, size = (x.float().norm().item() for x in (tensor - start[name], found[name] - tensor, tensor))
+        if not error <= 1e-3 * update + 2e-7 * size:  # The second term is the rounding of float32.
+            wrong[name] = f"an error of {error:.2g} in an update of {update:.2g}"
+    assert not wrong, wrong
+
+    for folder in ("model", f"checkpoints/step-{STEPS:08}"):
+        shutil.rmtree(output / folder)
+    assert (output / f"checkpoints/step-{STEPS - 1:08}").exists()
+    resumed = train(setup, output, habit, ranks)
+    assert [name for name, tensor in found.items() if not tensor.equal(resumed[name])] == []
