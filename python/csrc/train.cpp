@@ -27,6 +27,7 @@
 #include "train/extensions.h"
 #include "train/loop/reporter.h"
 #include "train/media/rank_device.h"
+#include "train/run/failure_of.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
 #include "train/run/training_log.h"
@@ -42,12 +43,9 @@ class Tf32Guard {
  public:
   Tf32Guard() {
     for (Setting& setting : settings_) setting.before = setting.now();
-    try {
-      matmul_ = at::globalContext().float32MatmulPrecision();
-    } catch (const c10::Error&) {
-      // The getter throws if the user has set only one backend's `fp32_precision`.
-      matmul_ = at::Float32MatmulPrecision::HIGHEST;
-    }
+    // These getters throw if the user has changed `fp32_precision` without the older flags.
+    train::failure_of([this] { cudnn_ = at::globalContext().allowTF32CuDNN(); });
+    train::failure_of([this] { matmul_ = at::globalContext().float32MatmulPrecision(); });
   }
   Tf32Guard(const Tf32Guard&) = delete;
   Tf32Guard& operator=(const Tf32Guard&) = delete;
@@ -55,10 +53,7 @@ class Tf32Guard {
   // torch keeps its older, general flags beside those of each backend, and checks that they agree.
   ~Tf32Guard() {
     at::Context& context = at::globalContext();
-    const Setting& conv = settings_.front();
-    if (conv.before == Precision::TF32 && conv.now() != conv.before) {
-      context.setAllowTF32CuDNN(true);
-    }
+    if (cudnn_) context.setAllowTF32CuDNN(true);
     if (matmul_ != at::Float32MatmulPrecision::HIGHEST) {
       context.setFloat32MatmulPrecision(matmul_ == at::Float32MatmulPrecision::HIGH ? "high"
                                                                                     : "medium");
@@ -82,7 +77,8 @@ class Tf32Guard {
   std::array<Setting, 3> settings_{{{at::Float32Backend::CUDA, at::Float32Op::CONV},
                                     {at::Float32Backend::CUDA, at::Float32Op::MATMUL},
                                     {at::Float32Backend::MKLDNN, at::Float32Op::MATMUL}}};
-  at::Float32MatmulPrecision matmul_;
+  bool cudnn_ = false;
+  at::Float32MatmulPrecision matmul_ = at::Float32MatmulPrecision::HIGHEST;
 };
 
 /// Whether Ctrl-C has stopped the run, whether this is rank 0 and has taken no step, the run's
