@@ -1,5 +1,6 @@
 """Tests of degradation operators that are written in Python."""
 
+import runpy
 from pathlib import Path
 from typing import Any
 
@@ -8,7 +9,8 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
-from small_run import train, weights, write_pipeline
+from oasis_vsr._source_hash import source_hash
+from small_run import run_script, train, weights, write_pipeline
 from support import ffmpeg, make_clip
 
 HQ = make_clip(3, 32, 32)
@@ -72,6 +74,64 @@ def test_a_new_run_does_not_reuse_a_head_map_that_an_operator_has_shaped(capfd: 
         with pytest.raises(LookupError):
             train(*settings, write_pipeline("{op: grain}"), losses=lambda _: {"fail": fail})
         assert "heads stay global" in capfd.readouterr().err
+
+
+PACK = """
+import itertools, pathlib, runpy, sys, oasis_vsr as ov
+
+SOURCE = "def loss(inputs): return 1\\ndef grain(frames, draws): return [frame + 0.1 for frame in frames]\\n"
+options, counts = sys.argv[:], itertools.count(1)
+
+def pack(folder, source, has_file=True):
+    count, variables = next(counts), {}
+    if has_file:
+        pathlib.Path(f"code{count}.py").write_text(source)
+        variables = runpy.run_path(f"code{count}.py")
+    else:
+        exec(compile(source, "<no file>", "exec"), variables)
+    ov.register_operator("grain", variables["grain"])
+    sys.argv = [*options, str(count), "--degrade-to", folder]
+    try:
+        ov.train_main()
+    except SystemExit as end:
+        print(end.code, flush=True)
+
+pack("new", SOURCE.replace("in frames", "in frames[1:]"))  # This fails, and leaves nothing to protect.
+pack("new", SOURCE)
+pack("new", "# a comment\\n" + SOURCE.replace("return 1", "return 2"))
+pack("new", SOURCE, has_file=False)
+pack("new", SOURCE.replace("0.1", "0.5"))
+pack("old", SOURCE, has_file=False)  # Like those of earlier releases, this folder records no source.
+pack("old", SOURCE)
+"""
+
+
+@pytest.mark.usefixtures("training_inputs")
+@pytest.mark.parametrize("amount", [["--samples"], ["--whole", "--seeds"]], ids=["samples", "test set"])
+def test_packing_is_refused_once_the_source_of_an_operator_has_changed(amount: list[str]) -> None:
+    Path("pack.py").write_text(PACK)
+    done = run_script("pack.py", "--set", write_pipeline("{op: grain}"), *amount)
+    assert done.stdout.split() == ["1", "0", "0", "0", "2", "0", "0"], done.stderr
+    assert "source code of the operator 'grain'" in done.stderr
+
+
+@pytest.mark.parametrize(
+    "definition",
+    [
+        "SIGMA = {0}\ndef op(frames, _): return [frame + SIGMA for frame in frames]",
+        "def make(sigma): return lambda frames, _: [frame + sigma for frame in frames]\nop = make({0})",
+        "import functools\ndef add(frames, _, sigma): return frames\nop = functools.partial(add, sigma={0})",
+        "import torch\n@torch.no_grad()\ndef op(frames, _): return frames[:{0}]",
+    ],
+    ids=["global", "closure", "partial", "decorated"],
+)
+def test_the_source_of_an_operator_includes_only_its_own_constants(definition: str) -> None:
+    hashes: list[str] = []
+    for sigma, other in ((1, 1), (1, 2), (2, 2)):
+        file = Path(f"code{len(hashes)}.py")
+        file.write_text(f"frame = WEIGHT = {other}\n{definition.format(sigma)}\n")
+        hashes.append(source_hash(runpy.run_path(str(file))["op"]))
+    assert hashes[0] == hashes[1] != hashes[2]
 
 
 @pytest.mark.parametrize(

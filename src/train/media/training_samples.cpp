@@ -27,6 +27,7 @@
 #include "data/sharpen.h"
 #include "data/video_source.h"
 #include "degrade/read_options.h"
+#include "degrade/registered_operator.h"
 #include "media/file_kind.h"
 #include "media/image/image_bytes.h"
 #include "oasis/core/error.h"
@@ -191,6 +192,22 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   }
   if (!packed) settings.merge(frame_order_settings(data));
   if (config.scale != 4) settings["scale"] = fmt::format("{}", config.scale);
+  return settings;
+}
+
+/// Returns the settings that record the source code of the pipeline's operators. An edit can be
+/// noticed only if both the pack in `folder` and this process know that source.
+data::PackSettings operator_settings(const std::filesystem::path& folder,
+                                     const TrainConfig& config) {
+  data::PackSettings settings;
+  if (!data::packed_shards(config.data.train).empty()) return settings;
+  const auto pipeline = make_pipeline(config);
+  if (!pipeline) return settings;
+  for (const auto& [name, hash] : degrade::source_hashes(pipeline->options())) {
+    const std::string key = fmt::format("source code of the operator '{}'", name);
+    const std::string recorded = data::recorded_setting(folder, key).value_or(hash);
+    if (!recorded.empty()) settings[key] = hash.empty() ? recorded : hash;
+  }
   return settings;
 }
 
@@ -439,6 +456,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   keep_recorded_reading(config, std::atoi(reading.value_or("").c_str()));
   const auto source = make_source_and_size_loader(config);
   data::PackSettings settings = sample_settings(config, *source);
+  settings.merge(operator_settings(folder, config));
   if (taught) settings["teacher"] = teacher.identity;
   constexpr const char* teacher_key = "teacher's settings in model.yaml";
   const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";

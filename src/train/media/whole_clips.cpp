@@ -24,6 +24,7 @@
 #include "data/media/clip_search.h"
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
+#include "degrade/registered_operator.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -138,6 +139,7 @@ class EvaluationSet {
     try {
       const Json json = read_json<Json>(folder / "set.json");
       for (const Json& entry : json.at("clips")) listed_[entry.at("name")] = entry;
+      operators_ = json.value("operators", operators_);
       has_index_ = json.contains("config");
     } catch (const InvalidJson&) {
       refuse("it does not describe an evaluation set");
@@ -151,6 +153,19 @@ class EvaluationSet {
     const auto found = listed_.find(utf8_name(name));
     if (found == listed_.end()) return fs::exists(hq_path(name)) || fs::exists(lq_path(name, 0));
     return found->second.value("source", Json()) == utf8_name(clip.path.filename());
+  }
+
+  /// Records the source code of the pipeline's operators, where it is known. Throws if clips were
+  /// degraded with other code.
+  void record_operators() {
+    if (!pipeline_) return;
+    const bool has_lq = std::ranges::any_of(
+        listed_, [this](const auto& clip) { return fs::exists(lq_path(clip.first, 0)); });
+    if (!has_lq) operators_.clear();
+    for (const auto& [name, hash] : degrade::source_hashes(pipeline_->options())) {
+      if (hash.empty() || operators_.try_emplace(name, hash).first->second == hash) continue;
+      refuse(fmt::format("the source code of the operator '{}' has changed since", name));
+    }
   }
 
   /// Lists a clip. Throws if files of this name are there that this run would make otherwise.
@@ -177,10 +192,11 @@ class EvaluationSet {
   void write_list() const {
     Json clips = Json::array();
     for (const auto& [name, entry] : listed_) clips.push_back(entry);
-    const Json json = {{"program", version()},   {"seed", config_.seed},
-                       {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
-                       {"reading", static_cast<int>(config_.data.reading)},
-                       {"clips", clips}};
+    Json json = {{"program", version()},   {"seed", config_.seed},
+                 {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
+                 {"reading", static_cast<int>(config_.data.reading)},
+                 {"clips", clips}};
+    if (!operators_.empty()) json["operators"] = operators_;
     write_file(folder_ / "set.json", json.dump(1) + "\n");
     if (!has_index_) return;
     for (const char* cache : {"index.json", "signatures.cache"}) fs::remove(folder_ / cache);
@@ -333,6 +349,7 @@ class EvaluationSet {
   WholeClipOptions options_;
   std::shared_ptr<const degrade::Pipeline> pipeline_;  ///< none: bicubic
   std::map<std::string, Json> listed_;                 ///< entries of `set.json` by name
+  std::map<std::string, std::string> operators_;       ///< the hashes of their source, by name
   /// Releases up to 0.15.0 kept the clip index in the set, with the paths of the sources.
   bool has_index_ = false;
 };
@@ -420,6 +437,7 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
   const data::ClipIndex index = index_whole_clips(folder, config);
   const auto& clips = index.clips;
   EvaluationSet set(folder, config, options);
+  set.record_operators();
   std::vector<std::string> names = names_of(clips, config.data.train, Naming::today);
   const std::vector<std::string> earlier = names_of(clips, config.data.train, Naming::earlier);
   for (std::size_t i = 0; i < clips.size(); ++i) {

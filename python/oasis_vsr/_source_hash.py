@@ -1,0 +1,49 @@
+"""Identifies an operator's code, so that packed samples of two versions of it are not mixed."""
+
+import contextlib
+import dis
+import functools
+import hashlib
+import inspect
+import json
+import tokenize
+from collections.abc import Callable, Iterator
+from types import CodeType, FunctionType
+
+
+def _global_names(code: CodeType) -> Iterator[str]:
+    """Yields the global variables that `code` reads, also in its comprehensions and inner functions."""
+    yield from (step.argval for step in dis.get_instructions(code) if step.opname == "LOAD_GLOBAL")
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _global_names(constant)
+
+
+def _outer_variables(function: FunctionType) -> dict[str, object]:
+    """Returns the variables that `function` reads from its module or from an enclosing function."""
+    values = {name: function.__globals__.get(name) for name in _global_names(function.__code__)}
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+        with contextlib.suppress(ValueError):  # The variable has no value yet.
+            values[name] = cell.cell_contents
+    return values
+
+
+def source_hash(function: Callable[..., object]) -> str:
+    """Hashes the source of a function, or of a callable object's class. Returns "" if Python cannot supply it.
+
+    A function's constants count as part of its source: the numbers and strings that it reads from outer variables,
+    such as `SIGMA = 0.1`, or that `functools.partial` gives it.
+    """
+    values: dict[str, object] = {}
+    if isinstance(function, functools.partial):
+        values = {f"argument {key}": value for key, value in (*enumerate(function.args), *function.keywords.items())}
+        function = function.func
+    function = inspect.unwrap(function)
+    try:
+        source = inspect.getsource(function if inspect.isroutine(function) else type(function))
+    except (OSError, TypeError, SyntaxError, tokenize.TokenError):
+        return ""
+    if isinstance(function, FunctionType):
+        values |= _outer_variables(function)
+    constants = {name: value for name, value in values.items() if isinstance(value, int | float | str)}
+    return hashlib.sha256(json.dumps([source, constants], sort_keys=True).encode()).hexdigest()
