@@ -174,11 +174,11 @@ bool is_much_less(double error, double other) {
 }
 
 /// Says how to crop if that fits much better than resizing. Otherwise returns an empty string.
-std::string crop_advice(const FitErrors& errors) {
+std::string crop_advice(const FitErrors& errors, const SettingNames& names) {
   const double cropped = errors.cropped();
   const double cut = std::min(errors.output_cut, errors.reference_cut);
   if (is_much_less(cropped, errors.resized) && !is_much_less(cut, cropped)) {
-    return errors.at_centre <= errors.at_corner ? "pass --align centre" : "pass --align crop";
+    return errors.at_centre <= errors.at_corner ? names.centre : names.crop;
   }
   if (!is_much_less(cut, errors.resized)) return {};
   return errors.output_cut < errors.reference_cut
@@ -229,7 +229,7 @@ BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options
   if (fit.offset < 0) references = probe(pair.reference, match.reference, -fit.offset);
   if (fit.offset != 0) errors = fit_errors(outputs, references);
   if (!crops) {
-    fit.crop_advice = crop_advice(errors);
+    fit.crop_advice = crop_advice(errors, options.names);
   } else if (other_crop_fits_better(outputs, references, options.protocol.centred)) {
     // A slightly resized clip fits the centre better than the corner, but resizing fits it best.
     fit.other_crop = errors.cropped() <= errors.resized;

@@ -12,10 +12,11 @@ namespace oasis::eval {
 
 /// An output this many times as large as its reference has probably been upscaled from it.
 inline constexpr double kMinEnlargement = 1.25;
+/// `SettingNames::resize` completes this advice.
 inline constexpr const char* kInputAsReference =
     "the reference seems to be the input of the upscaler, not the ground truth. Make pairs from HQ "
     "videos with oasis-data pack --whole, or omit the reference to get the no-reference metrics. "
-    "For ground truth at another scale, pass --align resize";
+    "For ground truth at another scale, ";
 
 /// How an output that differs from its reference in size or length would fit it clearly better.
 struct BetterFit {

@@ -42,7 +42,7 @@ void settle_size(const ClipPair& pair, const media::VideoInfo& reference,
   if (!can_align(protocol, difference)) {
     if (difference > kMaxProtocolCrop && result.width >= kMinEnlargement * reference.width &&
         result.height >= kMinEnlargement * reference.height) {
-      refuse(fmt::format("{}: {}", sizes, kInputAsReference));
+      refuse(fmt::format("{}: {}{}", sizes, kInputAsReference, options.names.resize));
     }
     const std::string limit =
         fmt::format("; the protocol {} crops at most {} pixels", protocol.name, kMaxProtocolCrop);

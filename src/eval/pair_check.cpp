@@ -30,10 +30,11 @@ std::vector<std::string> describe_misalignment(const ClipPair& pair,
   const bool centred = options.protocol.centred;
   std::vector<std::string> found;
   if (fit.scale != 0) {
-    found.push_back(fmt::format(
-        "{} shows its reference at {:.3g} times the scale, so the scores of a crop are "
-        "meaningless: {}",
-        clip, fit.scale, fit.scale >= kMinEnlargement ? kInputAsReference : options.names.resize));
+    found.push_back(
+        fmt::format("{} shows its reference at {:.3g} times the scale, so the scores of a crop are "
+                    "meaningless: {}{}",
+                    clip, fit.scale, fit.scale >= kMinEnlargement ? kInputAsReference : "",
+                    options.names.resize));
   }
   if (fit.offset != 0) {
     const char* const own = options.checked == CheckedClips::inputs ? "LQ clip" : "output";

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <regex>
 #include <set>
 #include <string>
 
@@ -39,12 +38,10 @@ std::vector<fs::path> as_training_clips(const fs::path& path, data::Layout layou
   return is_split || images.size() == 1 ? images : std::vector{path};
 }
 
-std::vector<eval::TestSet> list_test_sets(const EvaluationConfig& evaluation) try {
+std::vector<eval::TestSet> list_test_sets(const EvaluationConfig& evaluation) {
   const QuietWork quiet;  // The evaluation reports on its sets itself.
-  return eval::find_test_sets(evaluation.datasets, /*check_content=*/false);
-} catch (const Error& error) {
-  throw Error(error.code(),
-              std::regex_replace(error.what(), std::regex("^--dataset"), data::kTestSetsKey));
+  return eval::find_test_sets(evaluation.datasets, /*check_content=*/false,
+                              {.datasets = data::kTestSetsKey});
 }
 
 }  // namespace
