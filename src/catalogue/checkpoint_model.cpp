@@ -16,7 +16,6 @@
 #include "catalogue/checkpoint_recipe.h"
 #include "catalogue/custom_checkpoint.h"
 #include "checkpoint/safetensors_header.h"
-#include "config/read_value.h"
 #include "core/files/file_hash.h"
 #include "core/files/sha256.h"
 #include "core/precision.h"
@@ -79,13 +78,12 @@ class CheckpointModel final : public model::CheckpointFiles,
                                      : model::model_at(fs::absolute(recipe_.start))),
         start_hashes_(train::own_start_hashes(run_of_checkpoint(folder))),
         by_file_hashes_(options.by_file_hashes || !state_.known_by_checksums) {
-    const auto config = config::ConfigNode::parse(state_.config, folder / "state.json");
     if (recipe_.network) {
-      add_network(config.text("teacher", ""));
+      add_network(recipe_.teacher);
     } else {
-      add_oasis(config.text("teacher", ""));
+      add_oasis(recipe_.teacher);
     }
-    require_parameter_count(config);
+    require_parameter_count();
     if (options.verify) verify_kind(kind_in_use());
   }
 
@@ -269,11 +267,9 @@ class CheckpointModel final : public model::CheckpointFiles,
     files_["network.safetensors"] = file;
   }
 
-  void require_parameter_count(const config::ConfigNode& config) const {
-    double adversarial = 0;
-    if (config.has("loss")) config::read_or_off(config.child("loss"), "adversarial", adversarial);
+  void require_parameter_count() const {
     const bool may_have_more =
-        adversarial > 0 || !state_.origin.start.empty() || !config.has("start");
+        recipe_.has_discriminator || !state_.origin.start.empty() || recipe_.start.empty();
     const std::int64_t surplus = weights_.count() - trained_count_;
     if (surplus >= 0 && (may_have_more || surplus < std::ssize(state_.shards))) return;
     refuse(

@@ -19,10 +19,10 @@ class SavedRun {
       : checkpoint_(checkpoint),
         origin_(state.origin),
         run_(run_of_checkpoint(checkpoint)),
-        config_(config::ConfigNode::parse(state.config, checkpoint / "state.json")) {}
+        saved_(train::read_saved_recipe(state)) {}
 
   train::SavedRecipe recipe() const {
-    train::SavedRecipe saved = train::read_saved_recipe(config_);
+    train::SavedRecipe saved = saved_;
     if (saved.pretrain != train::Pretraining::off) {
       refuse(
           "this is a checkpoint of pretraining, which cannot upscale: finish the run, and train "
@@ -45,8 +45,8 @@ class SavedRun {
 
   /// Returns the directory in which the run was started, inferred from its `output` setting.
   fs::path working_directory() const {
-    const fs::path output = config_.text("output", "");
-    return (run_ / fs::path(".").lexically_relative(output.lexically_normal())).lexically_normal();
+    return (run_ / fs::path(".").lexically_relative(saved_.output.lexically_normal()))
+        .lexically_normal();
   }
 
   /// Returns the existing paths at which the run's start model may now be, the likeliest first.
@@ -109,7 +109,7 @@ class SavedRun {
   fs::path checkpoint_;
   train::RunOrigin origin_;
   fs::path run_;
-  config::ConfigNode config_;
+  train::SavedRecipe saved_;
 };
 
 }  // namespace
@@ -120,10 +120,7 @@ fs::path run_of_checkpoint(const fs::path& checkpoint) {
 
 train::SavedRecipe checkpoint_recipe(const fs::path& checkpoint,
                                      const train::TrainingState& state) {
-  train::SavedRecipe recipe = SavedRun(checkpoint, state).recipe();
-  recipe.precision = state.precision;
-  recipe.adapter = state.adapter;
-  return recipe;
+  return SavedRun(checkpoint, state).recipe();
 }
 
 }  // namespace oasis::catalogue

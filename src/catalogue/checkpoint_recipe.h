@@ -4,6 +4,7 @@
 #include <string>
 
 #include "trainable/saved_state.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::catalogue {
 

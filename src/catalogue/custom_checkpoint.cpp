@@ -11,6 +11,7 @@
 #include "model/model_files.h"
 #include "model/oasis/model_description.h"
 #include "trainable/saved_state.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -76,11 +77,10 @@ std::optional<model::ModelFolder> open_custom_checkpoint(const fs::path& checkpo
   const train::TrainingState state = train::read_state(checkpoint);
   if (!state.composition || !state.composition->extensions.contains("model")) return {};
   const std::string source = checkpoint / "state.json";
-  const auto stage = config::ConfigNode::parse(state.config, source).integer("stage", 1);
+  const int stage = train::read_saved_recipe(state).stage;
   model::ModelFolder folder = model::ModelFolder::without_files(model::kCustomFamily);
   folder.path = checkpoint;
-  folder.card = model::custom_card(
-      train::run_provenance(state.step, static_cast<int>(stage), "a custom model", ""));
+  folder.card = model::custom_card(train::run_provenance(state.step, stage, "a custom model", ""));
   folder.card.origin = model::ModelOrigin{state.step};
   folder.yaml = std::make_shared<const config::ConfigNode>(config::ConfigNode::parse(
       model::custom_settings(state.config) + state.composition->bases, source));

@@ -24,6 +24,7 @@ namespace oasis::config {
 struct ConfigNode::State {
   YamlPointer node;
   std::string path;  ///< "decoder." inside a nested mapping
+  std::shared_ptr<Settings> recorded = std::make_shared<Settings>();
   std::set<std::string> asked = {};
 
   /// The key must be present.
@@ -126,6 +127,26 @@ std::string as_json(const YamlValue& value) {
     parts.push_back(quoted_yaml(key_as_json(entry)) + ":" + as_json(*entry.value));
   }
   return fmt::format("{{{}}}", fmt::join(parts, ","));
+}
+
+/// Returns a copy of `value` in which numbers and booleans have the spelling of a `Setting`.
+YamlValue respelled(YamlValue value) {
+  for (YamlPointer& item : value.items) item = std::make_shared<YamlValue>(respelled(*item));
+  YamlMapping mapping;
+  for (YamlEntry entry : value.mapping.entries()) {
+    entry.value = std::make_shared<YamlValue>(respelled(*entry.value));
+    mapping.add(std::move(entry));
+  }
+  value.mapping = std::move(mapping);
+  if (value.kind != YamlKind::scalar) return value;
+  const std::string json = scalar_as_json(value);
+  if (json.starts_with('"')) return value;
+  // Integers keep all their digits, which a double may lack.
+  double number = 0;
+  const bool is_real =
+      json.find_first_of(".IN") != std::string::npos && decode_value(value, number);
+  value.text = is_real ? spelled(number) : json;
+  return value;
 }
 
 /// What `base: name` means in `file`: another file relative to it, or else a bundled one.
@@ -242,8 +263,33 @@ void ConfigNode::require(const std::string& key) const {
 
 ConfigNode ConfigNode::child(const std::string& key) const {
   require(key);
-  return ConfigNode(std::make_unique<State>(State{state_->at(key), state_->path + key + "."}));
+  return section(key);
 }
+
+ConfigNode ConfigNode::section(const std::string& key) const {
+  const YamlPointer node =
+      has(key) ? state_->at(key)
+               : std::make_shared<YamlValue>(YamlValue{YamlKind::mapping, state_->node->origin});
+  return ConfigNode(
+      std::make_unique<State>(State{node, state_->path + key + ".", state_->recorded}));
+}
+
+void ConfigNode::record(const std::string& key, Setting setting) const {
+  if (setting.effect == Effect::unused && !has(key)) return;
+  state_->recorded->insert_or_assign(state_->path + key, std::move(setting));
+}
+
+void ConfigNode::record_all() const {
+  for (const YamlEntry& entry : state_->node->mapping.entries()) {
+    if (entry.value->kind == YamlKind::mapping) {
+      child(entry.key).record_all();
+    } else {
+      record(entry.key, {one_line_yaml(respelled(*entry.value))});
+    }
+  }
+}
+
+const Settings& ConfigNode::recorded() const { return *state_->recorded; }
 
 bool ConfigNode::is_list(const std::string& key) const {
   return has(key) && state_->at(key)->kind == YamlKind::list;

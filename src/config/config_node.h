@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "config/settings.h"
+
 namespace oasis::config {
 
 /// One word of a YAML list and the line it stands in, counted from 1.
@@ -45,6 +47,8 @@ class ConfigNode {
 
   bool has(const std::string& key) const;
   ConfigNode child(const std::string& key) const;
+  /// Like `child`, but returns an empty mapping if the key is absent.
+  ConfigNode section(const std::string& key) const;
   /// A list of mappings.
   std::vector<ConfigNode> items(const std::string& key) const;
   /// A list of lists of mappings.
@@ -103,6 +107,14 @@ class ConfigNode {
 
   /// Every value that is no mapping, as one line of YAML, by its dotted key: "loss.warp".
   std::map<std::string, std::string> flattened() const;
+
+  /// Notes the value that `key` has in use. A key that is `Effect::unused` is noted only if
+  /// present.
+  void record(const std::string& key, Setting setting) const;
+  /// Notes every value of this mapping, whose types are unknown, as affecting the weights.
+  void record_all() const;
+  /// What has been noted in the document's root and its children, apart from the items of lists.
+  const Settings& recorded() const;
 
   /// The keys of this mapping, in the file's order; asking for them counts as knowing them.
   std::vector<std::string> keys() const;

@@ -114,12 +114,6 @@ void apply_override(YamlValue& root, const std::string& assignment) {
   rename_rate_to_lr(root);
 }
 
-std::string with_override(const std::string& text, const std::string& assignment) {
-  const YamlPointer root = parse_yaml(text, {std::make_shared<const std::string>("settings"), 1});
-  apply_override(*root, assignment);
-  return dump_yaml(*root);
-}
-
 bool sets_key(const std::vector<std::string>& overrides, const std::string& section,
               const std::string& key) {
   YamlValue root;

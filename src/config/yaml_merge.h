@@ -25,9 +25,6 @@ std::string quoted_yaml(const std::string& text);
 /// If `origin` is a `--set` that begins with `key`, returns advice on how to quote its value.
 std::string quoting_advice(const YamlOrigin& origin, const std::string& key = "");
 
-/// Returns the YAML document `text` after `apply_override`.
-std::string with_override(const std::string& text, const std::string& assignment);
-
 /// Whether `overrides` give `section`.`key` a value, by that name or inside a mapping.
 bool sets_key(const std::vector<std::string>& overrides, const std::string& section,
               const std::string& key);

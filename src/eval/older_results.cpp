@@ -10,7 +10,7 @@
 #include "config/config_node.h"
 #include "eval/metric.h"
 #include "oasis/eval/protocol.h"
-#include "trainable/run_record.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::eval {
 namespace {
@@ -76,8 +76,8 @@ bool was_deflickered(const std::string& model, const std::filesystem::path& file
   if (!find_in_lines({model}, network).empty()) return true;
   const std::filesystem::path folder = absolute(file).lexically_normal().parent_path();
   if (model.empty() || folder.filename() != "evaluation") return false;
-  const std::string config = train::read_run_record(folder.parent_path()).config.value_or("");
-  return !config.empty() && config::ConfigNode::parse(config, file).has("network");
+  const auto configuration = train::StoredRun(folder.parent_path()).configuration();
+  return configuration && configuration->has("network");
 }
 
 }  // namespace

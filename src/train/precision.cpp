@@ -3,7 +3,7 @@
 #include "core/precision.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
-#include "train/run/checkpoint_folder.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -16,7 +16,8 @@ std::string native_precision(c10::Device device) {
 
 std::string training_precision(const TrainConfig& config, c10::Device device) {
   if (config.precision != "auto") return config.precision;
-  return CheckpointFolder(config.output).newest_precision().value_or(native_precision(device));
+  const StoredRun run(config.output);
+  return run.state ? run.state->precision : native_precision(device);
 }
 
 void describe_precision(const TrainConfig& config, const std::string& precision,

@@ -15,6 +15,7 @@
 #include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -36,10 +37,10 @@ void require_trainable(const config::ConfigNode& root, const std::string& name,
   }
 }
 
-StartModel locate_start(const config::ConfigNode& root, bool allows_per_frame) {
+StartModel locate_start(const config::ConfigNode& root, const fs::path& output,
+                        bool allows_per_frame) {
   const std::string name = root.text("start");
   StartModel start;
-  const fs::path output = path_from(root.text("output"));
   const fs::path own = find_own_start(path_from(name), output);
   start.path = own;
   // Look for the original start model, unless the run has a checkpoint and its own copy, `own`. If
@@ -67,7 +68,7 @@ StartModel locate_start(const config::ConfigNode& root, bool allows_per_frame) {
 }  // namespace
 
 StartModel find_start(const config::ConfigNode& root, TrainConfig& config, bool allows_per_frame) {
-  StartModel start = locate_start(root, allows_per_frame);
+  StartModel start = locate_start(root, config.output, allows_per_frame);
   config.start = start.path;
   config.scale = start.scale;
   return start;
@@ -104,7 +105,7 @@ fs::path original_start(const TrainConfig& config) {
 
 MissingFile missing_start(const TrainConfig& config) {
   const std::string start = config.start.string();
-  const fs::path newest = CheckpointFolder(config.output).newest_readable();
+  const fs::path newest = StoredRun(config.output).checkpoint;
   const std::string advice = newest.empty() ? "" : catalogue::advice_on_lost_start(newest);
   if (!advice.empty()) return {config.start, "start: the initial model" + advice};
   const std::string use = "start: the initial model" + catalogue::suggest_models(start);
@@ -123,7 +124,7 @@ MissingFile missing_start(const TrainConfig& config) {
   return missing;
 }
 
-void apply_scale(const config::ConfigNode& root, TrainConfig& config, const char* advice) {
+void apply_scale(const config::ConfigNode& root, TrainConfig& config) {
   config.data.width -= config.data.width % config.scale;
   config.data.height -= config.data.height % config.scale;
   const std::string& name = config.degradation;
@@ -131,6 +132,7 @@ void apply_scale(const config::ConfigNode& root, TrainConfig& config, const char
   const std::int64_t scale =
       config::load_degradation(name).child("degradation").integer("scale", config.scale);
   if (scale == config.scale) return;
+  const char* advice = root.has("network") && config.start.empty() ? ", or set network.scale" : "";
   root.fail("degradation",
             fmt::format("{} has scale {}, but the model is x{}: remove its key scale{}", name,
                         scale, config.scale, advice));

@@ -51,7 +51,7 @@ std::filesystem::path original_start(const TrainConfig& config);
 MissingFile missing_start(const TrainConfig& config);
 
 /// Rounds the crop size down to a multiple of the model's scale, and rejects a degradation file
-/// with a different scale. `advice` is appended to that error.
-void apply_scale(const config::ConfigNode& root, TrainConfig& config, const char* advice = "");
+/// with a different scale.
+void apply_scale(const config::ConfigNode& root, TrainConfig& config);
 
 }  // namespace oasis::train

@@ -6,6 +6,7 @@
 
 #include "catalogue/install.h"
 #include "catalogue/usual_paths.h"
+#include "config/degradation_file.h"
 #include "config/read_value.h"
 #include "config/shipped_config.h"
 #include "config/words.h"
@@ -16,6 +17,7 @@
 #include "train/config/sections.h"
 #include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
+#include "train/run/failure_of.h"
 #include "train/run/missing_files.h"
 #include "train/start_model.h"
 
@@ -23,24 +25,26 @@ namespace oasis::train {
 namespace {
 
 using config::ConfigNode;
+using config::Effect;
 namespace fs = std::filesystem;
 
 void read_train(const ConfigNode& node, TrainConfig& config) {
   config.kind->read_train(node, config);
   read(node, "offload", config.offload,
-       {{"auto", Offload::automatic}, {"off", Offload::off}, {"on", Offload::on}});
+       {{"auto", Offload::automatic}, {"off", Offload::off}, {"on", Offload::on}}, Effect::none);
   read(node, "clean_fraction", config.clean_fraction, 0, 1);
   read(node, "steps", config.steps, 1);
-  read(node, "save_every", config.save_every, 1);
-  read(node, "keep_last", config.keep_last, 1);
-  read(node, "stop_after_skipped", config.stop_after_skipped, 1);
-  read(node, "rank_timeout_seconds", config.rank_timeout_seconds, 1, 3600);
-  read(node, "validate_every", config.validate_every, 1);
-  read(node, "validation_frames", config.validation_frames, 1);
+  read(node, "save_every", config.save_every, 1, Effect::none);
+  read(node, "keep_last", config.keep_last, 1, Effect::none);
+  read(node, "stop_after_skipped", config.stop_after_skipped, 1, Effect::none);
+  read(node, "rank_timeout_seconds", config.rank_timeout_seconds, 1, 3600, Effect::none);
+  read(node, "validate_every", config.validate_every, 1, Effect::none);
+  read(node, "validation_frames", config.validation_frames, 1, Effect::none);
   if (const std::string best = node.text("best_metric", ""); best.find('/') != std::string::npos) {
     config.best.set_score = best;
+    node.record("best_metric", {config::spelled(best), Effect::none});
   } else {
-    read(node, "best_metric", config.best.metric, best_metric_names());
+    read(node, "best_metric", config.best.metric, best_metric_names(), Effect::none);
   }
   node.reject_unknown();
 }
@@ -99,6 +103,7 @@ void read_target_sharpening(const ConfigNode& root, TrainConfig& config) {
 void read_teacher_or_sharpening(const ConfigNode& root, TrainConfig& config) {
   if (config.supplied.samples) return;
   config.teacher = root.text("teacher", "");
+  if (!config.teacher.empty()) root.record("teacher", {config::spelled(config.teacher)});
   read_frames(root, "teacher_frames", config.teacher_frames);
   read_target_sharpening(root, config);
   if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
@@ -146,42 +151,66 @@ std::string to_string(Recompute recompute) {
 
 namespace {
 
-TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Supplied& supplied,
-                      Missing& missing, bool reads_custom) {
-  const auto section = [&](const char* key) {
-    return root.has(key) ? root.child(key) : ConfigNode::parse("{}", file.string());
-  };
+/// Reads and records all keys. Those that define the model come first, so that they are known even
+/// for a stored run whose other keys this release refuses.
+TrainConfig read_keys(const ConfigNode& root, const Supplied& supplied) {
   TrainConfig config;
   config.supplied = supplied;
-  config.output = path_from(root.text("output"));
-  std::int64_t stage = 1, seed = 0;
-  read(root, "stage", stage, 1, 2);
-  read(root, "seed", seed, 0);
-  config.stage = static_cast<int>(stage);
-  config.seed = static_cast<std::uint64_t>(seed);
+  config.output = read_path(root, "output", Effect::none);
+  read_stage_and_seed(root, config);
   config.kind = choose_kind(root, supplied);
-  const StartModel start = config.kind->read_model(root, config, missing);
+  config.kind->read_model(root, config);
   config.precision = "bf16";
   read(root, "precision", config.precision, {{"auto", "auto"}, {"fp32", "fp32"}, {"bf16", "bf16"}});
-  read_train(section("train"), config);
+  read_train(root.section("train"), config);
+  read_batch(root.section("batch"), config);
+  config.data =
+      read_data(supplied.samples ? root.section("data") : root.child("data"), supplied.samples);
+  if (!supplied.samples || root.has("degradation")) {
+    config.degradation = root.text("degradation");
+    record_path(root, "degradation", config.degradation);
+  }
+  config.loss = read_loss(root.child("loss"), *config.kind, supplied);
+  config.optimizer = read_optimizer(root.section("optimizer"), config.steps);
+  config.evaluation = read_evaluation(root);
+  config.kind->read_rest(root, config);
+  root.section("custom").record_all();
+  root.reject_unknown();
+  return config;
+}
+
+/// Replaces the paths and names in `config` by the files that they stand for.
+StartModel find_files(const ConfigNode& root, const fs::path& file, TrainConfig& config,
+                      Missing& missing) {
+  StartModel start = config.kind->find_model(root, config, missing);
   if (!start.entry.empty()) {
     missing.push_back({config.start, "start: the initial model", "", start.entry});
   } else if (!config.start.empty() && !fs::exists(config.start)) {
     missing.push_back(missing_start(config));
   }
-  read_batch(section("batch"), config);
-  config.data =
-      read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
-  if (!supplied.samples || root.has("degradation"))
-    config.degradation = read_degradation(root, file);
-  config.loss = read_loss(root.child("loss"), *config.kind, supplied, missing);
-  config.evaluation = read_evaluation(root, missing);
+  find_data(root.section("data"), config.supplied.samples, config.data, missing);
+  try {
+    if (root.has("degradation")) {
+      config.degradation = config::find_degradation(config.degradation, file);
+    }
+  } catch (const Error& error) {
+    root.fail("degradation", error.what());
+  }
+  find_loss_weights(config.loss, missing);
+  if (config.evaluation) {
+    for (fs::path& set : config.evaluation->datasets) {
+      set = existing(set, "evaluation.datasets: a test set", missing);
+    }
+  }
   find_best_metric_weights(root, config, missing);
-  config.optimizer = read_optimizer(section("optimizer"), config.steps);
-  config.kind->read_rest(root, config, missing);
   apply_scale(root, config);
-  root.has("custom");  // The section is a known key even where it is ignored.
-  root.reject_unknown();
+  return start;
+}
+
+TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Supplied& supplied,
+                      Missing& missing, bool reads_custom) {
+  TrainConfig config = read_keys(root, supplied);
+  const StartModel start = find_files(root, file, config, missing);
   if (reads_custom) config.needs = configure_extensions(root, supplied, config.seed);
   if (config.needs_encoder() && fs::exists(config.start) && !has_wan_encoder(config.start)) {
     missing.push_back(!start.known
@@ -192,6 +221,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
                                             : "target latents (eq. 8); or loss.latent: off"});
   }
   config.text = root.dump();
+  config.settings = root.recorded();
   return config;
 }
 
@@ -206,6 +236,14 @@ TrainConfig read_config(const ConfigNode& root, const fs::path& file, const Supp
 }
 
 }  // namespace
+
+config::Settings read_settings(const ConfigNode& root, const Supplied& supplied) {
+  if (failure_of([&] { read_keys(root, supplied); }).empty()) return root.recorded();
+  config::Settings settings = root.recorded();
+  for (const auto& [key, value] : root.flattened())
+    settings.try_emplace(key, config::Setting{value});
+  return settings;
+}
 
 TrainConfig read_train_keys(const fs::path& name, const std::vector<std::string>& overrides,
                             const Supplied& supplied) {

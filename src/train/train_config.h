@@ -65,6 +65,8 @@ struct DataConfig : data::CropOptions {
   std::int64_t largest_frame = 0;  ///< no key: its pixels, once `train` has been indexed
   /// No key: the test clips that the run leaves out of `train`; see `TrainingState::held_out`.
   std::map<std::string, std::int64_t> held_out;
+  /// No key: a hash of the clips or packed samples in `train`, which moving them does not change.
+  std::string identity;
   std::int64_t resumed_step = 0;  ///< no key: the steps that the run has already taken
 };
 
@@ -86,6 +88,10 @@ struct BestConfig {
   std::string name() const {
     return set_score.empty() ? best_metric_names()[static_cast<std::size_t>(metric)].first
                              : set_score;
+  }
+  /// The name under which the scores are stored, which also tells the networks of LPIPS apart.
+  std::string stored_name() const {
+    return name() == "lpips" && lpips == losses::LpipsNet::vgg ? "lpips_vgg" : name();
   }
 };
 
@@ -199,6 +205,9 @@ struct TrainConfig : ModelRecipe {
   AdamWOptions optimizer;
 
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
+  config::Settings settings;  ///< the value in use of each key, and what a change of it does
+  /// The key `start` as it was typed; `start` is the path that it was resolved to.
+  std::filesystem::path stated_start;
 
   Supplied supplied;
   ExtensionNeeds needs;  ///< the result of `supplied.configure`, plus an adapter's frozen bytes
@@ -229,6 +238,10 @@ struct TrainConfig : ModelRecipe {
     return encodes_lq || (needs_target_latent() && !loss.projected_target);
   }
 };
+
+/// Returns the value in use of each key of `root`, without opening a file. If `root` has an error,
+/// the keys that were not reached are as typed, and have no defaults.
+config::Settings read_settings(const config::ConfigNode& root, const Supplied& supplied);
 
 /// What a configuration is read for.
 enum class ConfigUse {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/precision.h"
+#include "train/end_run.h"
 #include "train/loop/training_loop.h"
 #include "train/precision.h"
 #include "train/run/run_session.h"
@@ -33,10 +34,10 @@ TrainingResult Trainer::run() {
   TrainingResult result;
   session_->ranks.run([&] {
     if (!std::exchange(session_->may_overwrite, false)) {
-      refuse_to_overwrite(session_->output, "call Trainer::resume first");
+      refuse_to_overwrite(session_->config.output, "call Trainer::resume first");
     }
     result = loop_->run();
-    if (session_->placement.rank == 0) write_report_page(session_->output);
+    end_run(*session_, *this, result);
     return 0;
   });
   return result;

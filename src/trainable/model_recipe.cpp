@@ -4,10 +4,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 #include "config/read_value.h"
-#include "core/files/home_path.h"
 #include "core/precision.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/error.h"
@@ -16,28 +14,15 @@
 namespace oasis::train {
 
 using config::ConfigNode;
+using config::Effect;
 
-const config::Words<TrainedParts>& part_names() {
-  static const config::Words<TrainedParts> names = {{"dit", TrainedParts::dit},
-                                                    {"decoder", TrainedParts::decoder},
-                                                    {"all", TrainedParts::all},
-                                                    {"adapter", TrainedParts::adapter}};
-  return names;
-}
-
-const config::Words<Pretraining>& pretraining_names() {
-  static const config::Words<Pretraining> names = {{"off", Pretraining::off},
-                                                   {"autoencoder", Pretraining::autoencoder},
-                                                   {"dit", Pretraining::dit},
-                                                   {"decoder", Pretraining::decoder}};
-  return names;
-}
+namespace {
 
 LoraOptions read_lora(const ConfigNode& node) {
   LoraOptions lora;
-  read(node, "rank", lora.rank, 1, 4096);
+  read(node, "rank", lora.rank, 1, 4096, Effect::model);
   lora.alpha = static_cast<double>(lora.rank);
-  read(node, "alpha", lora.alpha, 1e-3, 65536);
+  read(node, "alpha", lora.alpha, 1e-3, 65536, Effect::model);
   if (node.has("targets")) {
     lora.targets = node.texts("targets");
     if (lora.targets.empty()) node.fail("targets", "targets: the list is empty");
@@ -48,32 +33,96 @@ LoraOptions read_lora(const ConfigNode& node) {
     node.fail("targets",
               fmt::format("targets: '{}' is not one of {}", target, fmt::join(known, ", ")));
   }
+  std::vector<std::string> in_use = known;
+  std::erase_if(in_use, [&lora](const std::string& target) {
+    return !lora.targets.empty() && std::ranges::count(lora.targets, target) == 0;
+  });
+  node.record("targets", {config::spelled(in_use), Effect::model});
   node.reject_unknown();
   return lora;
 }
 
-NetworkConfig read_network(const ConfigNode& node, bool has_start, std::int64_t& scale) {
+void read_head_map_keys(const ConfigNode& root, ModelRecipe& recipe) {
+  // `require_same_run` compares the head maps themselves, so these two keys may change.
+  recipe.head_map = config::small_letters(root.text("head_map"));
+  root.record("head_map", {recipe.head_map});
+  if (!is_named_head_map(recipe.head_map)) recipe.head_map = read_result_path(root, "head_map");
+  if (root.has("rho")) read(root, "rho", recipe.rho.emplace(), 0, 1);
+}
+
+}  // namespace
+
+void read_stage_and_seed(const ConfigNode& root, ModelRecipe& recipe) {
+  std::int64_t stage = 1, seed = 0;
+  read(root, "stage", stage, 1, 2, Effect::model);
+  read(root, "seed", seed, 0);
+  recipe.stage = static_cast<int>(stage);
+  recipe.seed = static_cast<std::uint64_t>(seed);
+}
+
+Pretraining read_pretraining(const ConfigNode& root) {
+  Pretraining part = Pretraining::off;
+  read(root, "pretrain", part,
+       {{"off", Pretraining::off},
+        {"autoencoder", Pretraining::autoencoder},
+        {"dit", Pretraining::dit},
+        {"decoder", Pretraining::decoder}},
+       Effect::model);
+  return part;
+}
+
+NetworkConfig read_network(const ConfigNode& root, ModelRecipe& recipe) {
+  const ConfigNode node = root.child("network");
+  // A start model has its own sizes.
+  const Effect effect = root.has("start") ? Effect::unused : Effect::model;
   NetworkConfig network;
-  const std::int64_t of_start = scale;
-  if (node.has("scale")) read(node, "scale", scale, 1, 4);
-  if (has_start && scale != of_start) {
-    node.fail("scale", fmt::format("scale is {}, but start is an x{} model", scale, of_start));
-  }
-  read(node, "channels", network.channels, 1, 1024);
-  read(node, "layers", network.layers, 0, 256);
+  read(node, "scale", recipe.scale, 1, 4, effect);
+  read(node, "channels", network.channels, 1, 1024, effect);
+  read(node, "layers", network.layers, 0, 256, effect);
   node.reject_unknown();
   return network;
 }
 
-void read_network_settings(const ConfigNode& root, ModelRecipe& recipe) {
-  recipe.encodes_lq = root.boolean("encodes_lq", false);
-  recipe.replaces_encoder =
-      config::small_letters(root.text("projector_init", "")) == "replace_encoder";
+bool read_oasis_recipe(const ConfigNode& root, ModelRecipe& recipe) {
+  read_head_map_keys(root, recipe);
+  read(root.section("train"), "parts", recipe.parts,
+       {{"dit", TrainedParts::dit},
+        {"decoder", TrainedParts::decoder},
+        {"all", TrainedParts::all},
+        {"adapter", TrainedParts::adapter}},
+       Effect::model);
+  read(root, "projector", recipe.projector_learns, {{"learns", true}, {"frozen", false}},
+       Effect::model);
+  if (root.has("lora")) recipe.lora = read_lora(root.child("lora"));
+  if (root.has("timestep")) {
+    read(root, "timestep", recipe.timestep.emplace(), 0, 1000, Effect::model);
+  }
+  if (root.has("sigma")) read(root, "sigma", recipe.sigma.emplace(), 0, 1, Effect::model);
+  if (root.has("encodes_lq")) read(root, "encodes_lq", recipe.encodes_lq, Effect::model);
+  const auto init = root.choice<std::string>(
+      "projector_init",
+      {{"keep", "keep"}, {"ridge", "ridge"}, {"replace_encoder", "replace_encoder"}}, "keep");
+  recipe.replaces_encoder = init == "replace_encoder";
+  root.record("projector_init", {init, recipe.replaces_encoder ? Effect::model : Effect::weights});
   if (recipe.encodes_lq && recipe.replaces_encoder) {
     root.fail("encodes_lq", "encodes_lq contradicts projector_init: replace_encoder; remove one");
   }
-  if (root.has("timestep")) read(root, "timestep", recipe.timestep.emplace(), 0, 1000);
-  if (root.has("sigma")) read(root, "sigma", recipe.sigma.emplace(), 0, 1);
+  return init != "keep";
+}
+
+void record_inherited_values(const ModelRecipe& recipe, model::ModelDescription start,
+                             config::Settings& settings) {
+  const auto record = [&settings](const char* key, const std::string& value, Effect effect) {
+    settings[key] = {.value = value, .effect = effect, .is_inherited = !settings.contains(key)};
+  };
+  apply_network_settings(recipe, start);
+  record("timestep", config::spelled(start.timestep), Effect::model);
+  record("sigma", config::spelled(start.sigma), Effect::model);
+  record("encodes_lq", fmt::to_string(start.encodes_lq), Effect::model);
+  if (recipe.head_map != "start" || recipe.rho) return;
+  const bool routes = !is_named_head_map(resolve_head_map(recipe, start, {}));
+  const auto rho = routes ? kDefaultRho : start.head_map.value_or(nn::HeadMap()).rho;
+  if (rho) record("rho", config::spelled(*rho), Effect::weights);
 }
 
 void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& about) {
@@ -84,46 +133,6 @@ void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& 
   }
   about.sigma = recipe.sigma.value_or(about.sigma);
   if (!recipe.adapter.empty()) about.adapter = recipe.adapter;
-}
-
-SavedRecipe read_saved_recipe(const ConfigNode& root) {
-  SavedRecipe recipe;
-  recipe.start = path_from(root.text("start", ""));
-  recipe.stage = static_cast<int>(root.integer("stage", recipe.stage));
-  if (root.has("network"))
-    recipe.network = read_network(root.child("network"), false, recipe.scale);
-  if (root.has("lora")) recipe.lora = read_lora(root.child("lora"));
-  if (root.has("train")) read(root.child("train"), "parts", recipe.parts, part_names());
-  if (root.has("rho")) recipe.rho = root.number("rho");
-  read(root, "pretrain", recipe.pretrain, pretraining_names());
-  read(root, "projector", recipe.projector_learns, {{"learns", true}, {"frozen", false}});
-  read_network_settings(root, recipe);
-  const std::string map = root.text("head_map", ""), word = config::small_letters(map);
-  recipe.head_map = is_named_head_map(word) ? word : path_from(map).string();
-  return recipe;
-}
-
-std::map<std::string, std::string> fixed_keys(const SavedRecipe& recipe) {
-  std::map<std::string, std::string> keys = {
-      {"stage", std::to_string(recipe.stage)},
-      {"pretrain", pretraining_names()[static_cast<std::size_t>(recipe.pretrain)].first},
-      {"train.parts", part_names()[static_cast<std::size_t>(recipe.parts)].first},
-      {"projector", recipe.projector_learns ? "learns" : "frozen"},
-      {"encodes_lq", recipe.encodes_lq ? "true" : "false"}};
-  if (recipe.replaces_encoder) keys["projector_init"] = "replace_encoder";
-  if (recipe.lora) {
-    const auto& targets =
-        recipe.lora->targets.empty() ? model::lora_targets() : recipe.lora->targets;
-    keys["lora.rank"] = fmt::to_string(recipe.lora->rank);
-    keys["lora.alpha"] = fmt::to_string(recipe.lora->alpha);
-    keys["lora.targets"] = fmt::format("{}", std::set(targets.begin(), targets.end()));
-  }
-  if (recipe.network && recipe.start.empty()) {
-    keys["network.channels"] = fmt::to_string(recipe.network->channels);
-    keys["network.layers"] = fmt::to_string(recipe.network->layers);
-    keys["network.scale"] = fmt::to_string(recipe.scale);
-  }
-  return keys;
 }
 
 bool is_named_head_map(const std::string& name) {

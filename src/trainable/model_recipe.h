@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +12,9 @@
 #include "oasis/train/trainable_model.h"
 
 namespace oasis::train {
+
+/// The fraction of heads that keep global attention, if routing is given no other.
+inline constexpr double kDefaultRho = 0.4;
 
 /// Selects the weights that are trained. The others are frozen, and gradients pass through them.
 enum class TrainedParts {
@@ -100,34 +102,24 @@ struct ModelRecipe {
   bool loads_ema = false;
 };
 
-/// The recipe in the saved configuration of any kind of run.
-struct SavedRecipe : ModelRecipe {
-  std::optional<NetworkConfig> network;  ///< set if the run trained a per-frame network
-  Pretraining pretrain = Pretraining::off;
-};
+/// Reads the keys that define an OASIS model, apart from `start` and `adapter`. Returns whether
+/// `projector_init` asks to fit the projector.
+bool read_oasis_recipe(const config::ConfigNode& root, ModelRecipe& recipe);
 
-/// Reads the configuration keys `encodes_lq`, `timestep`, `sigma` and `projector_init:
-/// replace_encoder` into `recipe`.
-void read_network_settings(const config::ConfigNode& root, ModelRecipe& recipe);
+/// Records the values that the keys `timestep`, `sigma`, `encodes_lq` and `rho` have in use, since
+/// the model `start` supplies their defaults.
+void record_inherited_values(const ModelRecipe& recipe, model::ModelDescription start,
+                             config::Settings& settings);
 
 /// Overrides `encodes_lq`, `timestep`, `sigma` and `adapter` in `about`, the start model's
 /// description, with the values that `recipe` sets.
 void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& about);
 
-const config::Words<TrainedParts>& part_names();
-const config::Words<Pretraining>& pretraining_names();
-LoraOptions read_lora(const config::ConfigNode& node);
-/// Reads a configuration's `network` section (the per-frame CNN), and stores its `scale` key, if
-/// present, in `scale`. With `has_start`, `scale` must come in as the start model's upscaling
-/// factor, and a different key is an error.
-NetworkConfig read_network(const config::ConfigNode& node, bool has_start, std::int64_t& scale);
-
-/// Reads the model settings from a training run's saved configuration, without resolving paths or
-/// opening files.
-SavedRecipe read_saved_recipe(const config::ConfigNode& root);
-
-/// Returns the settings that must not change when a run is resumed, with their defaults filled in.
-std::map<std::string, std::string> fixed_keys(const SavedRecipe& recipe);
+/// Reads the keys `stage` and `seed`.
+void read_stage_and_seed(const config::ConfigNode& root, ModelRecipe& recipe);
+Pretraining read_pretraining(const config::ConfigNode& root);
+/// Reads the `network` section (the per-frame CNN), and stores its key `scale` in `recipe`.
+NetworkConfig read_network(const config::ConfigNode& root, ModelRecipe& recipe);
 
 /// Whether a value of the `head_map` setting is a keyword, such as `all_global`, rather than a
 /// file's path.

@@ -3,6 +3,8 @@
 #include <cmath>
 #include <limits>
 
+#include "trainable/stored_run.h"
+
 namespace oasis::train {
 
 std::int64_t legacy_ended_step(const std::filesystem::path& output) {
@@ -20,7 +22,7 @@ std::optional<ModelScore> derive_validation(TrainingState& state, const LoggedCu
     if (!name.starts_with("validation/")) continue;
     for (const auto& [step, value] : curve) rows[step][name] = value;
   }
-  const std::string metric = selection_metric(state.best_metric, state.config);
+  const std::string metric = selection_metric(state);
   const bool is_distance = metric != "psnr" && metric != "ssim";
   const std::string key = "validation/" + state.best_metric + (is_distance ? "" : "_y");
   ValidationRecord& record = state.validation.emplace();

@@ -2,9 +2,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "config/config_node.h"
-#include "config/words.h"
-
 namespace oasis::train {
 
 bool ValidationSet::matches(const ValidationSet& other) const {
@@ -36,13 +33,6 @@ ModelScore make_score(std::int64_t step, const std::string& metric, double merit
                    .set = {value("psnr_y") - value("gain_db"), value("sharpness_bicubic")}};
   score.merits[metric] = merit;
   return score;
-}
-
-std::string selection_metric(const std::string& best_metric, const std::string& config_text) {
-  if (best_metric != "lpips") return best_metric;
-  auto keys = config::ConfigNode::parse(config_text, "the configuration").flattened();
-  keys.emplace("loss.lpips", "vgg");
-  return config::small_letters(keys["loss.lpips"]) == "vgg" ? "lpips_vgg" : best_metric;
 }
 
 ScoreHistory ValidationRecord::of_set(const std::string& name) const {

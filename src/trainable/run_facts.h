@@ -54,11 +54,6 @@ struct ModelScore {
 ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
                       const std::map<std::string, double>& row);
 
-/// Returns the name under which the metric that selects the best model is recorded. That is
-/// `best_metric`, except that "lpips" becomes "lpips_vgg" if the configuration's LPIPS loss uses
-/// the VGG backbone.
-std::string selection_metric(const std::string& best_metric, const std::string& config_text);
-
 /// A training run's scores on one set of clips: those of step 0, and the latest ones.
 struct ScoreHistory {
   std::optional<ModelScore> start = {};

@@ -33,6 +33,8 @@ nlohmann::json record_json(const RunRecord& record) {
   nlohmann::json json = {{"format", 1}, {"result", result_json(record.result)}};
   if (record.ended_step) json["ended_step"] = *record.ended_step;
   if (record.config) json["config"] = *record.config;
+  if (!record.settings.empty()) json["settings"] = record.settings;
+  if (!record.training_set.empty()) json["training_set"] = record.training_set;
   if (!record.degradation.empty()) json["degradation_settings"] = record.degradation;
   if (record.start) json["start"] = *record.start;
   if (!record.written.empty()) json["written"] = record.written;
@@ -50,6 +52,8 @@ RunRecord read_run_record(const std::filesystem::path& output) {
     if (json["ended_step"].is_number()) record.ended_step = json["ended_step"].get<std::int64_t>();
     if (json["config"].is_string()) record.config = json["config"].get<std::string>();
     if (json["degradation_settings"].is_string()) record.degradation = json["degradation_settings"];
+    if (json["settings"].is_object()) json["settings"].get_to(record.settings);
+    if (json["training_set"].is_string()) record.training_set = json["training_set"];
     if (json["start"].is_object()) record.start = json["start"].get<ModelIdentity>();
     if (json["written"].is_object()) json["written"].get_to(record.written);
     if (json["paper"].is_object()) json["paper"].get_to(record.paper);

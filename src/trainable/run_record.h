@@ -45,7 +45,9 @@ struct RunRecord {
   /// The run's configuration text, as of its last checkpoint or, before that, as of computing its
   /// head map.
   std::optional<std::string> config;
-  std::string degradation;  ///< the last checkpoint's `TrainingState::degradation_settings`
+  std::map<std::string, std::string> settings;  ///< the values in use, as of the same time
+  std::string training_set;  ///< the last checkpoint's `TrainingState::training_set`
+  std::string degradation;   ///< the last checkpoint's `TrainingState::degradation_settings`
   std::optional<ModelIdentity> start;
   std::optional<RunResult> result;
   /// The hash of the model.yaml that the run last wrote into each of its folders "model" and

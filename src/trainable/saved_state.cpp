@@ -165,6 +165,8 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                {"config", state.config}};
   if (!state.degradation_settings.empty())
     json["degradation_settings"] = state.degradation_settings;
+  if (!state.settings.empty()) json["settings"] = state.settings;
+  if (!state.training_set.empty()) json["training_set"] = state.training_set;
   if (!state.adapter.empty()) json["adapter"] = state.adapter;
   if (!state.held_out.empty()) json["held_out"] = state.held_out;
   if (state.composition) {
@@ -215,6 +217,8 @@ TrainingState read_state(const fs::path& folder) {
     state.config = json.at("config");
     state.precision = saved_precision(json);
     state.adapter = json.value("adapter", "");
+    state.settings = json.value("settings", state.settings);
+    state.training_set = json.value("training_set", "");
     state.held_out = json.value("held_out", state.held_out);
     state.degradation_settings = json.value("degradation_settings", "");
     state.layout = json.value("layout", "");

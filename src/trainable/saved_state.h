@@ -71,6 +71,9 @@ struct TrainingState {
   /// The test clips that the run leaves out of training, by their `data::name_in_dataset`, each
   /// with the number of steps that the run had taken before it did so.
   std::map<std::string, std::int64_t> held_out = {};
+  /// The value in use of each configuration key. Empty in checkpoints of releases up to 0.15.0.
+  std::map<std::string, std::string> settings = {};
+  std::string training_set = {};  ///< see `DataConfig::identity`
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

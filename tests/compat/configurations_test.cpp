@@ -8,7 +8,6 @@
 
 #include "released.h"
 #include "support/paths.h"
-#include "train/config/stated_settings.h"
 #include "train/kinds/oasis.h"
 #include "train/train_config.h"
 
@@ -85,9 +84,10 @@ TEST_P(Configurations, EachResolvesToItsReleasedSettings) {
     if (entry.is_directory() || *name.begin() == "degrade") continue;
     EXPECT_EQ(resolve(bundled(name)), resolve(entry.path())) << name;
     // This is what --print-config prints. It includes the paths of the weight files.
-    EXPECT_EQ(train::stated_settings(config::ConfigNode::load(bundled(name), kReleasedLoader)),
-              train::stated_settings(config::ConfigNode::load(entry.path(), kReleasedLoader)))
-        << name;
+    const auto printed = [](const fs::path& file) {
+      return values_of(train::read_settings(config::ConfigNode::load(file, kReleasedLoader), {}));
+    };
+    EXPECT_EQ(printed(bundled(name)), printed(entry.path())) << name;
     ++files;
   }
   EXPECT_GE(files, 30);

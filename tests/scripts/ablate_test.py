@@ -74,7 +74,7 @@ class Ablate(ProgramTest):
         self.assertEqual(first.returncode, 0, first.stderr)
         self.assertIn("LPIPS is not scored", first.stderr)
         self.assertNotIn("DiT", first.stdout)
-        for name, old, new, message in (("parent.yaml", "e-6", "e-2", "optimizer.lr: 1.0e-6 -> 1.0e-2"),
+        for name, old, new, message in (("parent.yaml", "e-6", "e-2", "optimizer.lr: 1.0e-6 -> 0.01"),
                                         ("degrade.yaml", "scale: 4, ", "", "degradation: degrade.yaml")):
             (self.folder / name).write_text(files[name].replace(old, new))
             edited = self.ablate("mine.yaml")
@@ -82,10 +82,11 @@ class Ablate(ProgramTest):
             self.assertIn(message, edited.stderr)
             (self.folder / name).write_text(files[name] + "# A comment changes nothing.\n")
         self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
-        # Before version 0.5, a record had a default only if the configuration stated it.
+        # Up to version 0.15, a record had its values as typed, and only some of the defaults.
         record = self.folder / "out/mine/seed0/last.settings.json"
         stored = json.loads(record.read_text())
-        del stored["optimizer.eps"]
+        del stored["optimizer.eps"], stored["optimizer.beta1"]
+        stored["optimizer.lr"] = "0.000001"
         record.write_text(json.dumps(stored))
         self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
 

@@ -108,7 +108,7 @@ class LaterCalls(ScriptTest):
         self.assertEqual(len(self.moves(said)), 1)
         self.shell("rm -r runs/mini-stage2/checkpoints runs/mini-stage2/run.json")
         self.assertNotIn("--resume", self.call("--set=data.threads=2", "--set=optimizer.lr=0.5"))
-        self.assertIn("stage1 is finished, so these changes have no effect on it: optimizer.lr: 1.0e-3 -> 0.5.", self.report())
+        self.assertIn("stage1 is finished, so these changes have no effect on it: optimizer.lr: 0.001 -> 0.5.", self.report())
         self.assertIn("stage2 is kept, but the settings that it trained with are unknown", self.report())
 
     def test_an_unfinished_stage_resumes_with_the_new_settings(self) -> None:
@@ -118,7 +118,7 @@ class LaterCalls(ScriptTest):
         (self.folder / "my videos/README.txt").write_text("This is no clip.")
         (self.folder / "my videos/broken.mp4").rename(self.folder / "my videos/also broken.mp4")
         said = self.call("--set=stage2.optimizer.lr=0.002")
-        self.assertRegex(said, r"changed since step \d: optimizer.lr: 3.0e-4 -> 0.002")
+        self.assertRegex(said, r"changed since step \d: optimizer.lr: 0.0003 -> 0.002")
         self.assertNotIn("have no effect", said)
         self.assertIn("Earlier in stage 1, warning: skipped: my videos/broken.mp4", self.report())
 

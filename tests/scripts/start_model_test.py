@@ -110,7 +110,7 @@ class StartModel(ProgramTest):
         shutil.rmtree(self.folder / f"{name}.run/checkpoints")
         plan = self.train(*options, "--plan")
         self.assertEqual((plan["state"], bytes(plan["videos_bytes"])), ("finished", os.fsencode(name)))
-        self.assertEqual(plan["changed_keys"], [{"key": "optimizer.lr", "before": "1.0e-3", "now": "0.5", "affects_weights": True}])
+        self.assertEqual(plan["changed_keys"], [{"key": "optimizer.lr", "before": "0.001", "now": "0.5", "affects_weights": True}])
 
     def test_a_plan_refuses_a_batch_that_the_processes_cannot_share(self) -> None:
         self.train("--plan", "--processes=3", status=2)

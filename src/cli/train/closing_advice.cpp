@@ -5,13 +5,12 @@
 #include <cmath>
 
 #include "core/files/home_path.h"
-#include "model/family.h"
 #include "oasis/core/log.h"
+#include "train/end_run.h"
 #include "train/kinds/run_kind.h"
 #include "train/run/finished_run.h"
 #include "train/run/own_start.h"
 #include "train/run/run_results.h"
-#include "trainable/run_origin.h"
 
 namespace oasis::cli {
 namespace {
@@ -66,45 +65,7 @@ std::string how_to_extend(const train::TrainConfig& config) {
       as_typed(config.output));
 }
 
-train::Advice advice_for(const train::TrainConfig& config, const train::RunScores& scores) {
-  const bool has_lpips_loss =
-      (config.loss.lpips && config.loss.lpips_weight > 0) || config.loss.dists > 0;
-  train::Advice advice = advise(scores, has_lpips_loss);
-  if (!config.start.empty() || !advice.folder.empty()) return advice;
-  // The run keeps no start model, so only a trained folder can be named.
-  const auto trained = train::advise({std::nullopt, scores.best, scores.last}, has_lpips_loss);
-  advice.folder = trained.folder;
-  advice.below_bicubic = trained.below_bicubic;
-  return advice;
-}
-
 }  // namespace
-
-train::RunResult summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
-                                  std::int64_t step) {
-  const train::Advice advice = advice_for(config, scores);
-  const bool keeps_start = advice.folder.empty();
-  const auto recommended =
-      keeps_start ? train::stated_start(config) : config.output / advice.folder;
-  std::optional<train::StartComparison> comparison;
-  if (advice.verdict) {
-    const std::string& metric = scores.last->metric;
-    const bool is_distance = metric != "psnr" && metric != "ssim";
-    const bool is_of_test_set = !scores.last->set.identity.empty();
-    const auto start = train::own_start_path(config.output);
-    const bool is_configured = metric == train::selection_metric(config.best.name(), config.text);
-    const std::string name = is_configured ? config.best.name() : metric;
-    const bool has_no_folder = config.start.empty() && advice.verdict == train::Verdict::not_better;
-    comparison = {.verdict = *advice.verdict,
-                  .metric = is_of_test_set ? "evaluation/" + name
-                                           : "validation/" + name + (is_distance ? "" : "_y"),
-                  .start = scores.start->value(metric),
-                  .last = scores.last->value(metric),
-                  .recommended = has_no_folder ? "" : recommended.string(),
-                  .failed = keeps_start && !model::model_at(start).card.trained};
-  }
-  return {step, keeps_start ? train::kOwnStart : advice.folder, advice.below_bicubic, comparison};
-}
 
 void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
                  const train::RunResult& result) {

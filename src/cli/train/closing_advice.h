@@ -5,10 +5,6 @@
 
 namespace oasis::cli {
 
-/// Returns the `result` of a run that has finished at `step`, for run.json and the JSON reports.
-train::RunResult summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
-                                  std::int64_t step);
-
 /// Tells the user which model of a finished run to use.
 void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
                  const train::RunResult& result);

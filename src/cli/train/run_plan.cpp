@@ -1,9 +1,9 @@
 #include "cli/train/run_plan.h"
 
-#include "cli/train/closing_advice.h"
 #include "core/memory.h"
 #include "core/threads.h"
 #include "data/packed_samples.h"
+#include "train/end_run.h"
 #include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
 #include "train/media/held_out_clips.h"
@@ -22,25 +22,21 @@
 namespace oasis::cli {
 namespace {
 
-/// Returns run.json, updated from the newest checkpoint unless that is older than `step`. Runs of
-/// earlier releases, and those killed just after a save, have their facts only there.
-train::RunRecord record_at(const train::TrainConfig& config, std::int64_t step) {
-  train::RunRecord record = train::read_run_record(config.output);
-  if (record.result && record.result->step != step) record.result.reset();
+/// Returns the verdict of a run that has finished at `step`. Runs of earlier releases, and those
+/// killed just after a save, have only the scores in their checkpoint.
+std::optional<train::RunResult> result_at(const train::TrainConfig& config,
+                                          const train::StoredRun& run, std::int64_t step) {
   // The verdict of release 0.7.0 has priority, since the next stage may have followed it.
-  const auto legacy = train::read_legacy_result(config.output);
-  if (legacy && legacy->step == step) record.result = legacy;
-  const auto newest = train::CheckpointFolder(config.output).newest_readable();
-  if (newest.empty()) return record;
-  const train::TrainingState saved = train::read_state(newest);
-  if (saved.step < step) return record;
-  record.config = saved.config;
-  record.start = saved.origin.identity;
-  if (record.result || !saved.validation) return record;
-  train::RunScores scores{saved.validation->start, train::read_score(config.output / "best")};
-  if (const auto& last = saved.validation->latest; last && last->step == step) scores.last = last;
-  train::failure_of([&] { record.result = summarise_result(config, scores, step); });
-  return record;
+  for (const auto& stored : {train::read_legacy_result(config.output), run.record.result}) {
+    if (stored && stored->step == step) return stored;
+  }
+  if (!run.state || !run.state->validation) return {};
+  const train::ValidationRecord& validation = *run.state->validation;
+  train::RunScores scores{validation.start, train::read_score(config.output / "best")};
+  if (validation.latest && validation.latest->step == step) scores.last = validation.latest;
+  std::optional<train::RunResult> result;
+  train::failure_of([&] { result = summarise_result(config, scores, step); });
+  return result;
 }
 
 /// Describes what the output folder already holds. Null means that a value is unknown.
@@ -49,23 +45,24 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
   const auto model_step = train::step_of_model(config.output / "model");
   const auto step = std::max(model_step.value_or(0), checkpoints.empty() ? 0 : checkpoints.back());
   const bool finished = model_step == step;
-  train::RunRecord record = record_at(config, step);
+  const train::StoredRun run(config.output, step);
   nlohmann::json keys, start_changed;
-  if (step == 0) record.config = config.text;
-  if (record.config) keys = train::changed_settings(*record.config, config.text);
+  if (step == 0) keys = nlohmann::json::array();
+  if (step > 0 && run.record.config) keys = train::changed_keys(run, config);
   if (!checkpoints.empty() && config.evaluation) train::note_new_test_clips(config, keys);
-  const auto start = record.start.value_or(train::ModelIdentity());
+  const auto start = run.record.start.value_or(train::ModelIdentity());
   const std::optional<bool> changed = step == 0 ? false : has_start_changed(config, start);
   if (changed) start_changed = *changed;
-  return {{"state", finished   ? "finished"
-                    : step > 0 ? "unfinished"
-                               : "new"},
-          {"step", step},
-          {"checkpoints", checkpoints},
-          {"conflict", train::failure_of([&] { require_same_run(config, /*reports=*/false); })},
-          {"changed_keys", keys},
-          {"start_changed", start_changed},
-          {"result", finished ? train::result_json(record.result) : nlohmann::json()}};
+  return {
+      {"state", finished   ? "finished"
+                : step > 0 ? "unfinished"
+                           : "new"},
+      {"step", step},
+      {"checkpoints", checkpoints},
+      {"conflict", train::failure_of([&] { require_same_run(config, /*reports=*/false); })},
+      {"changed_keys", keys},
+      {"start_changed", start_changed},
+      {"result", finished ? train::result_json(result_at(config, run, step)) : nlohmann::json()}};
 }
 
 }  // namespace

@@ -33,11 +33,12 @@
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
-#include "train/config/stated_settings.h"
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
+#include "train/end_run.h"
 #include "train/extensions.h"
 #include "train/kinds/run_kind.h"
+#include "train/loop/training_loop.h"
 #include "train/media/rank_device.h"
 #include "train/media/run_evaluation.h"
 #include "train/media/start_check.h"
@@ -52,6 +53,7 @@
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
 #include "train/start_model.h"
+#include "train/start_run.h"
 
 namespace oasis::cli {
 namespace {
@@ -146,8 +148,8 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   app.add_flag("--download-weights", options.download_weights,
                "Download the published weights that the configuration needs, and exit");
   app.add_flag("--print-config", options.print_config,
-               "Print each KEY=VALUE of the configuration, its bases and --set, with the main "
-               "defaults, and exit");
+               "Print each KEY=VALUE of the configuration, its bases and --set, with the defaults, "
+               "and exit");
   auto* ridge =
       app.add_option("--ridge", options.ridge,
                      "Fit the start model's projector to its VAE encoder by ridge regression on N "
@@ -277,32 +279,37 @@ void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfi
   log::warn("optimizer.lr does not affect Muon's matrices: set optimizer.muon (now {}) too", muon);
 }
 
-int train_model(const TrainOptions& options, const train::TrainConfig& config,
-                train::RankGroup& ranks, const train::Placement& placement,
-                const train::Extensions& extensions) {
-  // An invalid device is reported before the videos are scanned.
-  const c10::Device device = parse_device(options.device);
-  train::refuse_output_among_data(config);
-  const bool leads = placement.rank == 0;
-  std::optional<train::OutputLock> lock;
-  if (leads && !options.dry_run) lock.emplace(config.output);
-  if (leads && !options.dry_run) train::refuse_foreign_folders(config);
-  if (leads && !options.dry_run) train::refuse_finished_model(config.output);
+/// The checks and messages that only the program has at the start of a run.
+void announce_run(const TrainOptions& options, const train::RunSession& session,
+                  c10::Device device) {
+  const train::TrainConfig& config = session.config;
   if (options.resume.empty() && !options.dry_run) {
     train::refuse_to_overwrite(config.output, how_to_continue(config));
   }
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
-  if (options.dry_run && leads && options.json.prints_text()) {
-    const std::string table = config.kind->describe_vram(config, device, placement.world,
+  if (options.dry_run && session.leads() && options.json.prints_text()) {
+    const std::string table = config.kind->describe_vram(config, device, session.placement.world,
                                                          terminal::width(terminal::Stream::out));
     if (!table.empty()) fmt::print("{}\n", table);
   }
   const std::string start = config.start.empty() ? stated_start(config) : config.start;
   log::info("start: {}; output: {}", start.empty() ? "a new model" : start, config.output.string());
-  if (leads) warn_of_unchanged_muon(options, config);
-  train::Trainer trainer =
-      make_trainer(config, ranks, placement, options.device, options.dry_run, extensions,
-                   /*advises=*/!options.no_advice);
+  if (session.leads()) warn_of_unchanged_muon(options, config);
+}
+
+int train_model(const TrainOptions& options, train::RunSession& session,
+                const train::Extensions& extensions) {
+  // An invalid device is reported before the videos are scanned.
+  const c10::Device device = parse_device(options.device);
+  const train::TrainConfig& config = session.config;
+  const bool leads = session.leads();
+  train::Trainer trainer = start_run(session,
+                                     {.device = options.device,
+                                      .overrides = options.overrides,
+                                      .dry_run = options.dry_run,
+                                      .advises = !options.no_advice,
+                                      .check = [&] { announce_run(options, session, device); }},
+                                     extensions);
   // Close the start checkpoint, so that deleting it during the run frees its disk space.
   catalogue::pin_run_models();
   if (options.dry_run) {
@@ -313,12 +320,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (!options.resume.empty()) trainer.resume();
   const auto finished_before = leads ? train::finished_step(config.output) : std::nullopt;
   const train::TrainingResult result = trainer.run();
-  std::optional<train::RunResult> summary;
-  if (leads && result.signal == 0) {
-    summary = summarise_result(config, trainer.scores(), result.step);
-    train::update_run_record(config.output, [&](auto& record) { record.result = summary; });
-  }
-  if (leads) train::write_report_page(config.output);
+  const std::optional<train::RunResult> summary = end_run(session, trainer, result);
   if (summary && !options.no_advice) give_advice(config, trainer.scores(), *summary);
   if (leads && options.json.wanted) {
     const train::StepTimes times = trainer.times();
@@ -351,8 +353,8 @@ int train_as_rank(const TrainOptions& options, const train::TrainConfig& config,
     Progress::silence(true);
   }
   survive_failed_writes();
-  train::RankGroup ranks(placement, config.rank_timeout_seconds);
-  return ranks.run([&] { return train_model(options, config, ranks, placement, extensions); });
+  train::RunSession session(config, placement);
+  return session.ranks.run([&] { return train_model(options, session, extensions); });
 }
 
 /// Starts the ranks with the full command line of this process. The arguments of `train_main` may
@@ -411,7 +413,9 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   if (options->print_config) {
     const auto root =
         config::ConfigNode::load(train::find_config(options->config), options->overrides);
-    for (const auto& [key, value] : train::stated_settings(root)) fmt::print("{}={}\n", key, value);
+    for (const auto& [key, setting] : train::read_settings(root, train::supplied_by(extensions))) {
+      fmt::print("{}={}\n", key, setting.value);
+    }
     const std::string problem =
         train::failure_of([&] { read_evaluation_keys(*options, extensions); });
     if (!problem.empty()) log::warn("training would refuse this configuration: {}", problem);
@@ -480,9 +484,6 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                                           options->ridge, parse_device(options->device));
     print_fit(original, options->ridge, fit, options->json);
     return 0;
-  }
-  if (!options->resume.empty()) {
-    train::keep_stored_checkpoints(config, options->overrides, /*reports=*/placement.rank == 0);
   }
   return train_as_rank(*options, config, placement, extensions);
 }

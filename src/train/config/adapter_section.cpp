@@ -1,5 +1,4 @@
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "catalogue/saved_runs.h"
 #include "checkpoint/state_dict.h"
@@ -46,16 +45,16 @@ void count_adapter_tensors(TrainConfig& config) {
 
 }  // namespace
 
+config::Settings adapter_settings(const std::string& adapter) {
+  const config::ConfigNode document = model::adapter_document(adapter);
+  document.record_all();
+  return document.recorded();
+}
+
 std::string adapter_changes_since_start(const TrainConfig& config) {
-  if (config.adapter.empty()) return {};
-  const auto now = model::adapter_document(config.adapter).flattened();
-  std::vector<std::string> changes;
-  for (const auto& [key, before] :
-       model::adapter_document(describe_start(config).adapter).flattened()) {
-    const std::string value = now.contains(key) ? now.at(key) : "(not set)";
-    if (value != before) changes.push_back(fmt::format("{}: {} -> {}", key, before, value));
-  }
-  return fmt::format("{}", fmt::join(changes, "; "));
+  if (config.adapter.empty() || describe_start(config).adapter.empty()) return {};
+  return describe(
+      changes(adapter_settings(describe_start(config).adapter), adapter_settings(config.adapter)));
 }
 
 bool start_has_adapter(const TrainConfig& config) {
@@ -68,6 +67,7 @@ void configure_adapter(const config::ConfigNode& root, TrainConfig& config) {
     model::ModelDescription about = describe_start(config);
     needs.instance = make_adapter(root, about, at::kCPU);
     config.adapter = about.adapter;
+    for (const auto& [key, value] : adapter_settings(config.adapter)) config.settings[key] = value;
     require_fit_to_start(config);
     count_adapter_tensors(config);
   }

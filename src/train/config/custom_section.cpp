@@ -18,9 +18,17 @@ ExtensionNeeds configure_extensions(const ConfigNode& root, const Supplied& supp
   if (supplied.configure) at::manual_seed(seed + 1);
   const ExtensionNeeds needs = supplied.configure ? supplied.configure(section) : ExtensionNeeds();
   section.reject_unknown();
+  const ConfigNode values = ConfigNode::parse(section.values_read(), "the program's settings");
+  values.record_all();
+  for (auto [key, setting] : values.recorded()) {
+    setting.is_inherited = true;
+    if (!root.recorded().contains("custom." + key)) root.record("custom." + key, setting);
+  }
   if (std::min({needs.trained_parameters, needs.frozen_bytes, needs.activation_bytes,
                 needs.velocity_calls}) < 0) {
-    throw Error(ExitCode::usage, "Extensions::configure returned a negative size");
+    throw Error(ExitCode::usage,
+                "the custom losses state a negative size or count, such as activation_bytes or "
+                "velocity_calls");
   }
   return needs;
 }

@@ -1,20 +1,20 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 #include "catalogue/usual_paths.h"
-#include "config/degradation_file.h"
 #include "config/read_value.h"
-#include "core/files/home_path.h"
 #include "data/sample_source.h"
-#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
 
 namespace oasis::train {
 
 using config::ConfigNode;
+using config::Effect;
 namespace fs = std::filesystem;
 
 void read_frames(const ConfigNode& node, const std::string& key, std::int64_t& frames) {
@@ -23,14 +23,47 @@ void read_frames(const ConfigNode& node, const std::string& key, std::int64_t& f
   node.fail(key, fmt::format("{} must be 4n+1 (1, 5, 9, ...), not {}", key, frames));
 }
 
-fs::path existing(const ConfigNode& node, const std::string& key, const char* use,
-                  Missing& missing) {
-  fs::path path = catalogue::sample_path(path_from(node.text(key)));
-  if (!fs::exists(path)) missing.push_back({path, use});
-  return path;
+fs::path existing(const fs::path& path, const char* use, Missing& missing) {
+  fs::path found = catalogue::sample_path(path);
+  if (!fs::exists(found)) missing.push_back({found, use});
+  return found;
 }
 
-DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing) {
+namespace {
+
+std::array<std::pair<const char*, fs::path*>, 4> companion_paths(DataConfig& data) {
+  return {{{"train_lq", &data.train_options.lq},
+           {"train_list", &data.train_options.list},
+           {"validation_lq", &data.validation_options.lq},
+           {"validation_list", &data.validation_options.list}}};
+}
+
+}  // namespace
+
+void find_data(const ConfigNode& node, bool has_samples, DataConfig& data, Missing& missing) {
+  if (!has_samples) {
+    data.train =
+        existing(data.train,
+                 node.has("train") ? "data.train: videos, a list of them, or packed samples"
+                                   : "the training videos; or pass --set data.train=FOLDER",
+                 missing);
+  } else if (!node.text("train", "").empty()) {
+    log::warn("data.train is ignored: this program has its own samples");
+  }
+  if (has_samples && (!data.intervals.empty() || data.reverse)) {
+    log::warn("data.intervals and data.reverse are ignored: this program has its own samples");
+  }
+  if (node.has("validation")) {
+    data.validation = existing(data.validation, "data.validation: held-out videos", missing);
+  }
+  for (const auto& [key, path] : companion_paths(data)) {
+    if (!node.has(key)) continue;
+    *path = catalogue::sample_path(*path);
+    if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
+  }
+}
+
+DataConfig read_data(const ConfigNode& node, bool has_samples) {
   DataConfig data;
   for (const char* key : {"train", "validation"}) {
     if (!node.has(key) || !node.is_list(key)) continue;
@@ -38,38 +71,31 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
                                "file with one folder per line (docs/datasets.md)",
                                key));
   }
-  if (!has_samples && !node.has("train")) {
-    data.train = catalogue::usual_videos();
-    if (!fs::exists(data.train)) {
-      missing.push_back({data.train, "the training videos; or pass --set data.train=FOLDER"});
-    }
-  } else if (!has_samples) {
-    data.train =
-        existing(node, "train", "data.train: videos, a list of them, or packed samples", missing);
-  } else if (!node.text("train", "").empty()) {
-    log::warn("data.train is ignored: this program has its own samples");
+  if (!has_samples) {
+    data.train = node.has("train") ? read_path(node, "train")
+                                   : record_path(node, "train", catalogue::usual_videos());
   }
-  if (node.has("validation")) {
-    data.validation = existing(node, "validation", "data.validation: held-out videos", missing);
-  }
-  if (node.has("layout")) data.layout = node.choice("layout", data::layout_names());
-  for (const auto& [key, path] : {std::pair{"train_lq", &data.train_options.lq},
-                                  {"train_list", &data.train_options.list},
-                                  {"validation_lq", &data.validation_options.lq},
-                                  {"validation_list", &data.validation_options.list}}) {
+  // The validation clips affect the weights, because they are left out of training.
+  if (node.has("validation")) data.validation = read_path(node, "validation");
+  data::Layout layout = data::Layout::automatic;
+  read(node, "layout", layout, data::layout_names());
+  if (node.has("layout")) data.layout = layout;
+  for (const auto& [key, path] : companion_paths(data)) {
     if (!node.has(key)) continue;
-    *path = catalogue::sample_path(path_from(node.text(key)));
-    if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
+    *path = read_path(node, key);
     if (std::string_view(key).starts_with("validation") && data.validation.empty()) {
       node.fail(key, "set data.validation too");
     }
     if (data.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
   }
-  if (node.has("check_content")) data.check_content = node.boolean("check_content");
+  bool check_content = true;
+  read(node, "check_content", check_content);
+  if (node.has("check_content")) data.check_content = check_content;
   if (node.has("exclude")) {
     data.train_options.exclude =
         node.is_list("exclude") ? node.texts("exclude") : std::vector{node.text("exclude")};
   }
+  node.record("exclude", {config::spelled(data.train_options.exclude)});
   read(node, "hdr", data.pass_hdr, {{"skip", false}, {"pass", true}});
   read(node, "stills", data.stills,
        {{"skip", StillUse::skip}, {"still", StillUse::still}, {"motion", StillUse::motion}});
@@ -83,10 +109,8 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   if (std::ranges::all_of(data.intervals, [](std::int64_t k) { return k == 1; })) {
     data.intervals.clear();
   }
-  data.reverse = node.boolean("reverse", data.reverse);
-  if (has_samples && (!data.intervals.empty() || data.reverse)) {
-    log::warn("data.intervals and data.reverse are ignored: this program has its own samples");
-  }
+  node.record("intervals", {data.intervals.empty() ? "[1]" : fmt::to_string(data.intervals)});
+  read(node, "reverse", data.reverse);
   for (const auto& [key, side] : {std::pair{"width", &data.width}, {"height", &data.height}}) {
     read(node, key, *side, 64);
     if (*side % 16 != 0) {
@@ -97,26 +121,14 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   read(node, "margin", data.margin, 1, 4);
   read(node, "extra_frames", data.extra_frames, 0);
   read(node, "repeats", data.repeats, 1, 64);
-  data.flip = node.boolean("flip", data.flip);
-  data.turn = node.boolean("turn", data.turn);
-  const auto is_auto = [&node](const char* key, bool otherwise) {
-    return node.has(key) ? config::small_letters(node.text(key)) == "auto" : otherwise;
-  };
-  data.automatic_threads = is_auto("threads", false);
-  data.automatic_ahead = is_auto("ahead", data.automatic_threads);
-  if (!data.automatic_threads) read(node, "threads", data.threads, 1, 256);
-  if (!data.automatic_ahead) read(node, "ahead", data.ahead, 1, 4096);
+  read(node, "flip", data.flip);
+  read(node, "turn", data.turn);
+  data.automatic_threads = read_word(node, "threads", "auto", false, Effect::none);
+  data.automatic_ahead = read_word(node, "ahead", "auto", data.automatic_threads, Effect::none);
+  if (!data.automatic_threads) read(node, "threads", data.threads, 1, 256, Effect::none);
+  if (!data.automatic_ahead) read(node, "ahead", data.ahead, 1, 4096, Effect::none);
   node.reject_unknown();
   return data;
-}
-
-std::string read_degradation(const ConfigNode& node, const fs::path& file) {
-  const std::string name = node.text("degradation");
-  try {
-    return config::find_degradation(name, file);
-  } catch (const Error& error) {
-    node.fail("degradation", error.what());
-  }
 }
 
 }  // namespace oasis::train

@@ -12,14 +12,18 @@ namespace {
 using config::ConfigNode;
 namespace fs = std::filesystem;
 
-/// Returns the path of the weight file that `key` gives (default: `name`). A `needed` file that is
-/// not at that path is looked for among the installed models. If that fails too, the path is added
-/// to `missing`, and the result is empty.
-fs::path published_weights(const ConfigNode& node, const std::string& key, const char* name,
-                           const char* use, bool needed, Missing& missing) {
+/// Reads the path of a weight file. If the file is `needed`, the default is `name`.
+fs::path read_weights_path(const ConfigNode& node, const std::string& key, const char* name,
+                           bool needed) {
   if (!node.has(key) && !needed) return {};
-  fs::path path = path_from(node.text(key, name));
-  if (!needed || fs::exists(path)) return path;
+  return record_path(node, key, path_from(node.text(key, name)),
+                     needed ? config::Effect::weights : config::Effect::unused);
+}
+
+/// Returns `path`, or else the installed file of its name. If there is neither, the path is added
+/// to `missing`, and the result is empty.
+fs::path published_weights(const fs::path& path, const char* use, Missing& missing) {
+  if (fs::exists(path)) return path;
   fs::path fetched = catalogue::installed_file(path.filename());
   if (fetched.empty()) missing.push_back({path, use});
   return fetched;
@@ -28,7 +32,7 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
 /// Sets the paths of the DISTS loss's two weight files in `loss`. Its VGG-16 backbone comes from
 /// `loss.lpips_trunk`, or from the installed models if that key is for AlexNet. The DISTS weights
 /// are looked for beside the backbone, then among the installed models.
-void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missing) {
+void find_dists_weights(LossConfig& loss, Missing& missing) {
   const auto installed = [&missing](const fs::path& name, const char* use) {
     fs::path file = catalogue::installed_file(name);
     if (file.empty()) missing.push_back({name, use});
@@ -40,7 +44,7 @@ void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missi
   } else if (loss.lpips || loss.lpips_trunk.stem() == fs::path(kAlexFiles.trunk).stem()) {
     loss.dists_trunk = installed(kVggFiles.trunk, use);
   } else {
-    loss.dists_trunk = published_weights(node, "lpips_trunk", kVggFiles.trunk, use, true, missing);
+    loss.dists_trunk = published_weights(loss.lpips_trunk, use, missing);
   }
   const fs::path head = "DISTS_weights-f5e65c96.pth";
   for (const char* extension : {".pth", ".safetensors"}) {
@@ -52,14 +56,24 @@ void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missi
 
 }  // namespace
 
+void find_loss_weights(LossConfig& loss, Missing& missing) {
+  if (loss.lpips) {
+    loss.lpips_trunk = published_weights(loss.lpips_trunk, "LPIPS (eq. 9), its backbone", missing);
+    loss.lpips_linear = published_weights(loss.lpips_linear, "LPIPS (eq. 9)", missing);
+  }
+  if (loss.dists > 0) find_dists_weights(loss, missing);
+  if (loss.warp > 0 && loss.flow == FlowKind::raft) {
+    loss.raft = published_weights(loss.raft, "flow of the warp loss (eq. 10)", missing);
+  }
+}
+
 void read_latent_losses(const ConfigNode& node, LossConfig& loss) {
   read_or_off(node, "latent", loss.latent);
   read_or_off(node, "equivariance", loss.equivariance);
   read(node, "latent_target", loss.projected_target, {{"encoder", false}, {"projector", true}});
 }
 
-LossConfig read_loss(const ConfigNode& node, RunKind& kind, const Supplied& supplied,
-                     Missing& missing) {
+LossConfig read_loss(const ConfigNode& node, RunKind& kind, const Supplied& supplied) {
   LossConfig loss;
   kind.read_loss(node, loss);
   read(node, "reduction", loss.sums, {{"mean", false}, {"sum", true}});
@@ -85,15 +99,11 @@ LossConfig read_loss(const ConfigNode& node, RunKind& kind, const Supplied& supp
               fmt::format("lpips_crop must be at least 32, or 0 for whole frames, not {}",
                           loss.lpips_crop));
   }
-  const bool lpips = loss.lpips.has_value(), alex = loss.lpips == losses::LpipsNet::alex;
-  loss.lpips_trunk =
-      published_weights(node, "lpips_trunk", alex ? kAlexFiles.trunk : kVggFiles.trunk,
-                        "LPIPS (eq. 9), its backbone", lpips, missing);
-  loss.lpips_linear =
-      published_weights(node, "lpips_linear", alex ? kAlexFiles.linear : kVggFiles.linear,
-                        "LPIPS (eq. 9)", lpips, missing);
   read_or_off(node, "dists", loss.dists);
-  if (loss.dists > 0) find_dists_weights(node, loss, missing);
+  const LpipsFiles& files = loss.lpips == losses::LpipsNet::alex ? kAlexFiles : kVggFiles;
+  loss.lpips_trunk =
+      read_weights_path(node, "lpips_trunk", files.trunk, loss.lpips || loss.dists > 0);
+  loss.lpips_linear = read_weights_path(node, "lpips_linear", files.linear, loss.lpips.has_value());
   read_or_off(node, "adversarial", loss.adversarial);
   read(node, "discriminator", loss.discriminator, 1, 1024);
   read(node, "shift", loss.shift, 0, 15);
@@ -109,7 +119,7 @@ LossConfig read_loss(const ConfigNode& node, RunKind& kind, const Supplied& supp
               "flow: raft needs its weights: raft: raft-things.pth (or torchvision's "
               "raft_large), or choose 'flow: dis'");
   }
-  loss.raft = published_weights(node, "raft", "", "flow of the warp loss (eq. 10)", raft, missing);
+  loss.raft = read_weights_path(node, "raft", "", raft);
   auto& warp = loss.warp_options;
   read(node, "warp_padding", warp.padding,
        {{"border", flow::WarpPadding::border}, {"zeros", flow::WarpPadding::zeros}});

@@ -1,6 +1,10 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "config/read_value.h"
+#include "config/yaml_merge.h"
 #include "train/config/sections.h"
 
 namespace oasis::train {
@@ -15,7 +19,8 @@ void read_schedule(const config::ConfigNode& node, RateSchedule& rate) {
         {"linear", RateShape::linear},
         {"cosine", RateShape::cosine},
         {"multistep", RateShape::multistep}});
-  read(node, "schedule_steps", rate.total_steps, 1);
+  read(node, "schedule_steps", rate.total_steps, 1,
+       rate.decays() ? config::Effect::weights : config::Effect::unused);
   read(node, "min_lr", rate.min_rate, 0);
   if (rate.min_rate > rate.base) {
     node.fail("min_lr", fmt::format("optimizer.min_lr ({}) must not exceed optimizer.lr ({})",
@@ -27,6 +32,7 @@ void read_schedule(const config::ConfigNode& node, RateSchedule& rate) {
               "or min_lr to 0");
   }
   if (node.has("milestones")) rate.milestones = node.integers("milestones");
+  node.record("milestones", {fmt::to_string(rate.milestones)});
   if (std::ranges::any_of(rate.milestones, [](std::int64_t step) { return step < 0; })) {
     node.fail("milestones", "optimizer.milestones are steps, so they must be at least 0");
   }
@@ -44,14 +50,19 @@ void read_schedule(const config::ConfigNode& node, RateSchedule& rate) {
 
 std::vector<GroupOptions> read_groups(const config::ConfigNode& node) {
   std::vector<GroupOptions> groups;
-  if (!node.has("groups")) return groups;
-  for (const config::ConfigNode& item : node.items("groups")) {
+  std::vector<std::string> texts;
+  for (const auto& item :
+       node.has("groups") ? node.items("groups") : std::vector<config::ConfigNode>()) {
     GroupOptions& group = groups.emplace_back();
     read(item, "lr_factor", group.lr_factor, 0);
     read(item, "from_step", group.from_step, 0);
     group.match = item.text("match");
     item.reject_unknown();
+    texts.push_back(fmt::format("{{match: {}, lr_factor: {}, from_step: {}}}",
+                                config::quoted_yaml(group.match), config::spelled(group.lr_factor),
+                                group.from_step));
   }
+  node.record("groups", {fmt::format("[{}]", fmt::join(texts, ", "))});
   return groups;
 }
 
@@ -67,7 +78,7 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps) 
     node.fail("muon", "muon follows the schedule of optimizer.lr, which must be above 0");
   }
   const auto is_on = [&node](const char* key) {
-    return node.has(key) && config::small_letters(node.text(key)) != "off";
+    return !read_word(node, key, "off", /*is_default=*/true);
   };
   if (is_on("adapter_lr")) read(node, "adapter_lr", options.adapter_rate.emplace(), 0, 1);
   CriticOptions critic{.rate = options.rate.base};

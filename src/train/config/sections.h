@@ -12,26 +12,28 @@
 
 namespace oasis::train {
 
-// Readers of the sections of a training configuration. They throw `oasis::Error` (usage) for wrong
-// values, but collect missing files, so that one message can name them all.
+// Readers of the sections of a training configuration. They record each value, throw `oasis::Error`
+// (usage) for wrong ones, and open no file, so they also read the configurations of stored runs.
+// The `find_` functions then collect the missing files, so that one message can name them all.
 
 using Missing = std::vector<MissingFile>;
 
 /// Reads a number of frames, which must have the form 4n+1.
 void read_frames(const config::ConfigNode& node, const std::string& key, std::int64_t& frames);
 
-/// Returns the path under `key`. If it does not exist, adds it to `missing`, described by `use`.
-std::filesystem::path existing(const config::ConfigNode& node, const std::string& key,
-                               const char* use, Missing& missing);
+/// Returns `path`, or the bundled sample of that name. If it does not exist, adds it to `missing`,
+/// described by `use`.
+std::filesystem::path existing(const std::filesystem::path& path, const char* use,
+                               Missing& missing);
 
 /// Reads the `data:` section. `has_samples` is true if the user's program supplies the samples.
-DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& missing);
-
-std::string read_degradation(const config::ConfigNode& node, const std::filesystem::path& file);
+DataConfig read_data(const config::ConfigNode& node, bool has_samples);
+void find_data(const config::ConfigNode& node, bool has_samples, DataConfig& data,
+               Missing& missing);
 
 /// Reads the `loss:` section, including the keys of `kind`.
-LossConfig read_loss(const config::ConfigNode& node, RunKind& kind, const Supplied& supplied,
-                     Missing& missing);
+LossConfig read_loss(const config::ConfigNode& node, RunKind& kind, const Supplied& supplied);
+void find_loss_weights(LossConfig& loss, Missing& missing);
 /// Reads the keys of `loss:` that only an OASIS model, or a part of one, has.
 void read_latent_losses(const config::ConfigNode& node, LossConfig& loss);
 
@@ -48,7 +50,7 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
 /// Reads the `evaluation:` section, or returns nothing if it is absent or off. Metric and protocol
 /// names are checked later, by `evaluation_options`.
-std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, Missing& missing);
+std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root);
 
 /// Calls the user's `Extensions::configure` with the `custom:` section, and returns the needs that
 /// it declares. Throws if the section has a key that the callback did not read.
@@ -60,6 +62,8 @@ ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Suppli
 void configure_inference(const config::ConfigNode& root,
                          const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
 
+/// Converts `ModelRecipe::adapter` to the keys of the section `adapter:`.
+config::Settings adapter_settings(const std::string& adapter);
 bool start_has_adapter(const TrainConfig& config);
 /// Builds the run's adapter (a user's layers added to an OASIS model) from the `adapter:` section
 /// or from the start model's stored adapter, and records it in `config`. The start model must

@@ -62,15 +62,15 @@ void refuse_keys_of_oasis(const ConfigNode& root) {
 
 class CustomRun final : public RunKind {
  public:
-  StartModel read_model(const ConfigNode& root, TrainConfig& /*config*/,
-                        Missing& /*missing*/) override {
+  void read_model(const ConfigNode& root, TrainConfig& config) override {
     refuse_keys_of_oasis(root);
-    root.has("start");  // `read_start` reads the key. The run keeps no copy of that model.
-    return {};
+    // A checkpoint has no hashes of the start model, so only its name can be compared.
+    if (root.has("start"))
+      config.stated_start = read_result_path(root, "start", config::Effect::model);
   }
 
   void read_train(const ConfigNode& node, TrainConfig& config) override {
-    read(node, "recompute", config.recompute, recompute_names());
+    read(node, "recompute", config.recompute, recompute_names(), config::Effect::none);
   }
 
   void read_loss(const ConfigNode& node, LossConfig& loss) override {
@@ -78,9 +78,15 @@ class CustomRun final : public RunKind {
     read_or_off(node, "latent", loss.latent);
   }
 
-  void read_rest(const ConfigNode& root, TrainConfig& config, Missing& /*missing*/) override {
+  void read_rest(const ConfigNode& root, TrainConfig& config) override {
     read_teacher_or_sharpening(root, config);
     refuse_muon(root, config);
+  }
+
+  // The run keeps no copy of its start model, which only `read_start` looks for.
+  StartModel find_model(const ConfigNode& /*root*/, TrainConfig& /*config*/,
+                        Missing& /*missing*/) override {
+    return {};
   }
 
   void read_start(const ConfigNode& root, TrainConfig& config) override {
@@ -164,20 +170,12 @@ class CustomRun final : public RunKind {
     return exists(folder.parent_path() / "log.csv") || RunKind::is_result(folder);
   }
 
-  // A checkpoint has no hashes of the start model, so only its name can be compared.
-  std::vector<std::string> resume_conflicts(const TrainConfig& /*config*/,
-                                            const ResumedRun& run) const override {
-    if (run.before.start == run.now.start) return {};
-    return {fmt::format("start: {} -> {}", run.before.start.string(), run.now.start.string())};
-  }
-
   // Applying the `custom:` settings can fail, since they may name files that have moved.
-  void restore_settings(const TrainConfig& config, const std::string& saved,
+  void restore_settings(const TrainConfig& config, const StoredRun& run,
                         const std::function<bool()>& is_model_needed) const override {
-    if (model::custom_settings(saved) == model::custom_settings(config.text)) return;
+    if (model::custom_settings(run.state->config) == model::custom_settings(config.text)) return;
     if (!is_model_needed()) return;
-    configure_inference(ConfigNode::parse(saved, "the checkpoint's settings"),
-                        config.supplied.configure);
+    configure_inference(*run.configuration(), config.supplied.configure);
   }
 
   void explain_use(const TrainConfig& /*config*/, const std::string& model) const override {

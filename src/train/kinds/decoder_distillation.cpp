@@ -40,9 +40,12 @@ StepPrediction distillation_pass(const TeacherVae& teacher, double share,
 
 class DecoderDistillationRun final : public OasisRun {
  public:
-  void read_rest(const config::ConfigNode& root, TrainConfig& config, Missing& missing) override {
-    OasisRun::read_rest(root, config, missing);
-    read_distil(root.child("distil"), missing);
+  void read_rest(const config::ConfigNode& root, TrainConfig& config) override {
+    OasisRun::read_rest(root, config);
+    const config::ConfigNode node = root.child("distil");
+    teacher_ = read_result_path(node, "teacher");
+    read(node, "share", share_, 0, 1);
+    node.reject_unknown();
     if (config.parts != TrainedParts::decoder) {
       root.fail("distil", "distil trains only the decoder: it needs train.parts: decoder");
     }
@@ -52,6 +55,16 @@ class DecoderDistillationRun final : public OasisRun {
     if (needs_framewise_decoder(config)) {
       root.fail("distil", "distil cannot go with train.decoded_frames or loss.equivariance");
     }
+  }
+
+  StartModel find_model(const config::ConfigNode& root, TrainConfig& config,
+                        Missing& missing) override {
+    if (const auto found = catalogue::locate_model(teacher_).path; !found.empty()) teacher_ = found;
+    if (!has_wan_encoder(teacher_)) {
+      missing.push_back({teacher_, "distil.teacher: a model with the Wan encoder",
+                         "oasis-convert wan " + as_typed(teacher_), kWanEntries});
+    }
+    return OasisRun::find_model(root, config, missing);
   }
 
   ModelInTraining make_model(const TrainConfig& config, c10::Device device,
@@ -68,17 +81,6 @@ class DecoderDistillationRun final : public OasisRun {
   }
 
  private:
-  void read_distil(const config::ConfigNode& node, Missing& missing) {
-    teacher_ = path_from(node.text("teacher"));
-    if (const auto found = catalogue::locate_model(teacher_).path; !found.empty()) teacher_ = found;
-    if (!has_wan_encoder(teacher_)) {
-      missing.push_back({teacher_, "distil.teacher: a model with the Wan encoder",
-                         "oasis-convert wan " + as_typed(teacher_), kWanEntries});
-    }
-    read(node, "share", share_, 0, 1);
-    node.reject_unknown();
-  }
-
   TeacherVae load_teacher(const model::WanVaeConfig& ours,
                           const model::LoadOptions& options) const {
     const model::ModelFolder folder = catalogue::folder_at(teacher_);

@@ -1,6 +1,9 @@
 // Trains a Compact network, a small CNN that upscales each frame by itself. Its target is HQ,
 // sharpened HQ, or the output of a teacher.
+#include <fmt/format.h>
+
 #include "catalogue/saved_runs.h"
+#include "config/read_value.h"
 #include "core/precision.h"
 #include "train/kinds/run_kind.h"
 #include "trainable/trainable_compact.h"
@@ -10,19 +13,28 @@ namespace {
 
 class FrameNetworkRun final : public RunKind {
  public:
-  StartModel read_model(const config::ConfigNode& root, TrainConfig& config,
-                        Missing& /*missing*/) override {
-    StartModel start;
-    if (root.has("start")) start = find_start(root, config, /*allows_per_frame=*/true);
-    network_ = read_network(root.child("network"), start.known, config.scale);
-    return start;
+  void read_model(const config::ConfigNode& root, TrainConfig& config) override {
+    if (root.has("start")) config.stated_start = read_result_path(root, "start");
+    network_ = read_network(root, config);
   }
 
-  void read_rest(const config::ConfigNode& root, TrainConfig& config,
-                 Missing& /*missing*/) override {
-    if (config.start.empty()) apply_scale(root, config, ", or set network.scale");
+  void read_rest(const config::ConfigNode& root, TrainConfig& config) override {
     read_teacher_or_sharpening(root, config);
     refuse_muon(root, config);
+  }
+
+  StartModel find_model(const config::ConfigNode& root, TrainConfig& config,
+                        Missing& /*missing*/) override {
+    if (!root.has("start")) return {};
+    const std::int64_t scale = config.scale;
+    StartModel start = find_start(root, config, /*allows_per_frame=*/true);
+    if (!root.child("network").has("scale")) return start;
+    if (start.known && scale != start.scale) {
+      root.fail("network.scale",
+                fmt::format("scale is {}, but start is an x{} model", scale, start.scale));
+    }
+    config.scale = scale;
+    return start;
   }
 
   ModelInTraining make_model(const TrainConfig& config, c10::Device device,

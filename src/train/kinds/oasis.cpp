@@ -156,29 +156,20 @@ ModelInTraining OasisRun::make_model(const TrainConfig& config, c10::Device devi
 
 // The keys.
 
-StartModel OasisRun::read_model(const ConfigNode& root, TrainConfig& config, Missing& missing) {
-  StartModel start = find_start(root, config);
-  config.head_map = config::small_letters(root.text("head_map"));
-  if (!is_named_head_map(config.head_map)) {
-    config.head_map =
-        existing(root, "head_map", "head_map: a file, start, all_global, all_intra or all_window",
-                 missing)
-            .string();
-  }
-  if (root.has("rho")) read(root, "rho", config.rho.emplace(), 0, 1);
+void OasisRun::read_model(const ConfigNode& root, TrainConfig& config) {
+  config.stated_start = read_result_path(root, "start");
+  settings.fits_projector = read_oasis_recipe(root, config);
   if (config.rho && config.head_map != "start") {
     root.fail("rho",
               "rho is the fraction of global heads that routing keeps: it needs head_map: start");
   }
   read(root, "routing_samples", settings.routing_samples, 1);
-  read_network_settings(root, config);
-  root.has("adapter");  // `read_start` reads the section.
-  return start;
+  root.section("adapter").record_all();  // `read_start` reads the section.
 }
 
 void OasisRun::read_train(const ConfigNode& node, TrainConfig& config) {
-  read(node, "recompute", config.recompute, recompute_names());
-  read(node, "parts", config.parts, part_names());
+  read(node, "recompute", config.recompute, recompute_names(), config::Effect::none);
+  node.has("parts");  // `read_model` has read the key.
   read(node, "condition_dropout", settings.condition_dropout, 0, 1);
   read(node, "decoded_frames", settings.decoded_frames, 0);
 }
@@ -187,12 +178,9 @@ void OasisRun::read_loss(const ConfigNode& node, LossConfig& loss) {
   read_latent_losses(node, loss);
 }
 
-void OasisRun::read_rest(const ConfigNode& root, TrainConfig& config, Missing& /*missing*/) {
+void OasisRun::read_rest(const ConfigNode& root, TrainConfig& config) {
   require_latent_frames(root, config);
-  read(root, "projector_init", settings.fits_projector,
-       {{"keep", false}, {"ridge", true}, {"replace_encoder", true}});
   read(root, "projector_init_samples", settings.projector_samples, 1);
-  read(root, "projector", config.projector_learns, {{"learns", true}, {"frozen", false}});
   if (settings.fits_projector && config.parts == TrainedParts::decoder) {
     root.fail("projector_init", fmt::format("projector_init: {} needs train.parts: dit or all",
                                             root.text("projector_init")));
@@ -203,16 +191,22 @@ void OasisRun::read_rest(const ConfigNode& root, TrainConfig& config, Missing& /
               "loss.warp compares frames: set train.decoded_frames to 2 or more, or "
               "loss.warp to off");
   }
-  if (root.has("lora")) {
-    if (!trains_dit(config.parts)) {
-      root.fail("lora", "lora adapts the transformer: it needs train.parts: dit or all");
-    }
-    config.lora = read_lora(root.child("lora"));
+  if (config.lora && !trains_dit(config.parts)) {
+    root.fail("lora", "lora adapts the transformer: it needs train.parts: dit or all");
   }
   if (!trains_decoder(config.parts)) refuse_muon(root, config);
 }
 
+StartModel OasisRun::find_model(const ConfigNode& root, TrainConfig& config, Missing& missing) {
+  if (!is_named_head_map(config.head_map)) {
+    config.head_map = existing(
+        config.head_map, "head_map: a file, start, all_global, all_intra or all_window", missing);
+  }
+  return find_start(root, config);
+}
+
 void OasisRun::read_start(const ConfigNode& root, TrainConfig& config) {
+  record_inherited_values(config, describe_start(config), config.settings);
   configure_adapter(root, config);
 }
 

@@ -20,11 +20,12 @@ class OasisRun : public RunKind {
  public:
   OasisSettings settings;
 
-  StartModel read_model(const config::ConfigNode& root, TrainConfig& config,
-                        Missing& missing) override;
+  void read_model(const config::ConfigNode& root, TrainConfig& config) override;
   void read_train(const config::ConfigNode& node, TrainConfig& config) override;
   void read_loss(const config::ConfigNode& node, LossConfig& loss) override;
-  void read_rest(const config::ConfigNode& root, TrainConfig& config, Missing& missing) override;
+  void read_rest(const config::ConfigNode& root, TrainConfig& config) override;
+  StartModel find_model(const config::ConfigNode& root, TrainConfig& config,
+                        Missing& missing) override;
   void read_start(const config::ConfigNode& root, TrainConfig& config) override;
   void explain_missing_start(const TrainConfig& config, MissingFile& start) const override;
 
@@ -59,8 +60,8 @@ class OasisRun : public RunKind {
   double cpu_days(const TrainConfig& config) const override;
 
   std::vector<std::string> resume_conflicts(const TrainConfig& config,
-                                            const ResumedRun& run) const override {
-    return changes_to_the_step(config, run);
+                                            const StoredRun& run) const override {
+    return changes_to_the_heads(config, run);
   }
   void explain_use(const TrainConfig& config, const std::string& model) const override;
 

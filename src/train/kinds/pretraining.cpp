@@ -172,17 +172,15 @@ class PretrainingRun final : public RunKind {
  public:
   explicit PretrainingRun(Pretraining part) : part_(part) {}
 
-  StartModel read_model(const config::ConfigNode& root, TrainConfig& config,
-                        Missing& /*missing*/) override {
-    return find_start(root, config);
+  void read_model(const config::ConfigNode& root, TrainConfig& config) override {
+    config.stated_start = read_result_path(root, "start");
   }
 
   void read_loss(const config::ConfigNode& node, LossConfig& loss) override {
     read_latent_losses(node, loss);
   }
 
-  void read_rest(const config::ConfigNode& root, TrainConfig& config,
-                 Missing& /*missing*/) override {
+  void read_rest(const config::ConfigNode& root, TrainConfig& config) override {
     require_latent_frames(root, config);
     if (!config.data.validation.empty()) {
       root.fail("data.validation",

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "config/read_value.h"
 #include "core/files/model_writing.h"
 #include "core/memory.h"
 #include "oasis/core/error.h"
@@ -16,8 +15,7 @@ namespace oasis::train {
 std::shared_ptr<RunKind> choose_kind(const config::ConfigNode& root, const Supplied& supplied) {
   if (supplied.model) return custom_run();
   if (root.has("network")) return frame_network_run();
-  Pretraining part = Pretraining::off;
-  read(root, "pretrain", part, pretraining_names());
+  const Pretraining part = read_pretraining(root);
   if (part != Pretraining::off) return pretraining_run(part);
   if (root.has("distil")) return decoder_distillation_run();
   return oasis_run();
@@ -75,14 +73,14 @@ ForwardPass plain_pass(TrainableModel& model, PassResults with) {
     const at::Tensor &latent = step.output.latent, &target = step.target_latent;
     if (latent.defined() && target.defined()) return step;
     throw Error(ExitCode::usage,
-                "loss.latent and ExtensionNeeds::target_latent need a model whose "
+                "loss.latent, and a custom loss that needs the target latent, need a model whose "
                 "predict_for_loss returns a latent and its target: override it, or turn both off");
   };
 }
 
 at::Tensor no_velocity(const at::Tensor& /*latent*/, const at::Tensor& /*timesteps*/) {
   throw Error(ExitCode::usage,
-              "LossInputs::velocity is not available with pretrain, network or a custom model");
+              "a loss cannot call velocity with pretrain, network or a custom model");
 }
 
 }  // namespace

@@ -48,15 +48,18 @@ class RunKind {
 
   // Keys and their checks. `load_train_config` calls these functions once each, in this order.
 
-  /// Reads the top-level keys that define the model, and returns the model that the run starts
-  /// from.
-  virtual StartModel read_model(const config::ConfigNode& root, TrainConfig& config,
-                                Missing& missing) = 0;
+  /// Reads the keys that define the model. Like the next three, it opens no file.
+  virtual void read_model(const config::ConfigNode& root, TrainConfig& config) = 0;
   /// Read the kind's own keys of the sections `train:` and `loss:`.
   virtual void read_train(const config::ConfigNode& /*node*/, TrainConfig& /*config*/) {}
   virtual void read_loss(const config::ConfigNode& /*node*/, LossConfig& loss) { loss.latent = 0; }
   /// Reads the remaining keys, and refuses the shared settings that this kind cannot use.
-  virtual void read_rest(const config::ConfigNode& root, TrainConfig& config, Missing& missing) = 0;
+  virtual void read_rest(const config::ConfigNode& root, TrainConfig& config) = 0;
+  /// Finds the files that the kind's keys name, and returns the model that the run starts from.
+  virtual StartModel find_model(const config::ConfigNode& root, TrainConfig& config,
+                                Missing& /*missing*/) {
+    return find_start(root, config);
+  }
   /// Reads what depends on the start model's files. It is called only if the run is to be trained.
   virtual void read_start(const config::ConfigNode& /*root*/, TrainConfig& /*config*/) {}
   /// Adds the command that would create the missing start model, if one is known.
@@ -140,12 +143,12 @@ class RunKind {
   }
   /// Lists the changed settings that prevent resuming, beyond those that all kinds share.
   virtual std::vector<std::string> resume_conflicts(const TrainConfig& /*config*/,
-                                                    const ResumedRun& /*run*/) const {
+                                                    const StoredRun& /*run*/) const {
     return {};
   }
-  /// Restores the kind's settings from `saved`, the configuration of a run that has no step left.
+  /// Restores the kind's settings from `run`, which has no step left.
   /// `is_model_needed` is slow, and tells whether the model must still be saved or scored.
-  virtual void restore_settings(const TrainConfig& /*config*/, const std::string& /*saved*/,
+  virtual void restore_settings(const TrainConfig& /*config*/, const StoredRun& /*run*/,
                                 const std::function<bool()>& /*is_model_needed*/) const {}
   /// Logs how to run the finished `model`, a path that is quoted for the shell.
   virtual void explain_use(const TrainConfig& config, const std::string& model) const;

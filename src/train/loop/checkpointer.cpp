@@ -8,6 +8,7 @@
 #include "model/user_code.h"
 #include "oasis/core/log.h"
 #include "train/run/run_results.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 
@@ -91,11 +92,8 @@ void Checkpointer::save(TrainingState state, checkpoint::StateDict shard, bool i
 void Checkpointer::add_checkpoint(const TrainingState& state) {
   unproved_.push_back(state.step);
   if (comm_.rank() != 0) return;
-  update_run_record(config_.output, [&state](RunRecord& record) {
-    record.config = state.config;
-    record.start = state.origin.identity;
-    record.degradation = state.degradation_settings;
-  });
+  update_run_record(config_.output,
+                    [&state](RunRecord& record) { record_checkpoint(state, record); });
 }
 
 void Checkpointer::confirm_stop(std::int64_t step) const {

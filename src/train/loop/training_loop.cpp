@@ -93,6 +93,8 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
     state_.origin = run_origin(config_, config_.output);
   }
   state_.config = config_.text;
+  state_.settings = values_of(config_.settings);
+  state_.training_set = config_.data.identity;
   state_.adapter = config_.adapter;
   state_.precision = config_.precision;
   state_.layout = to_string(config_.dataset({}).layout);

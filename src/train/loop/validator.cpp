@@ -18,6 +18,7 @@
 #include "train/run/run_results.h"
 #include "train/run/run_rules.h"
 #include "trainable/older_runs.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 
@@ -27,7 +28,7 @@ Validator::Validator(const TrainConfig& config, Comm& comm, Validation validatio
       comm_(comm),
       validation_(std::move(validation)),
       test_sets_(std::move(test_sets)),
-      metric_(selection_metric(config.best.name(), config.text)) {}
+      metric_(config.best.stored_name()) {}
 
 void Validator::restore(TrainingState& state) {
   if (!state.validation) {
@@ -39,7 +40,7 @@ void Validator::restore(TrainingState& state) {
     }
   }
   record_ = *state.validation;
-  const std::string before = selection_metric(state.best_metric, state.config);
+  const std::string before = selection_metric(state);
   if (before == metric_) return;
   log::info("train.best_metric was {}: the next validation replaces best/", before);
 }

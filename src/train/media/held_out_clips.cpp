@@ -15,9 +15,8 @@
 #include "eval/sets/test_set.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
-#include "train/config/stated_settings.h"
 #include "train/media/training_samples.h"
-#include "train/run/checkpoint_folder.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -90,11 +89,10 @@ void report_held_out(const TrainConfig& config, const std::vector<data::HeldOutC
 }
 
 void resume_held_out(TrainConfig& config) {
-  const fs::path newest = CheckpointFolder(config.output).newest_readable();
-  if (newest.empty()) return;
-  const TrainingState saved = read_state(newest);
-  config.data.held_out = saved.held_out;
-  config.data.resumed_step = saved.step;
+  const std::optional<TrainingState> saved = StoredRun(config.output).state;
+  if (!saved) return;
+  config.data.held_out = saved->held_out;
+  config.data.resumed_step = saved->step;
 }
 
 void remember_test_clips(TrainConfig& config, const std::vector<data::HeldOutClip>& clips,
@@ -127,8 +125,7 @@ void note_new_test_clips(TrainConfig config, nlohmann::json& changes) {
     change["affects_weights"] = true;
     return;
   }
-  const std::string sets =
-      stated_settings(config::ConfigNode::parse(config.text, "")).at(data::kTestSetsKey);
+  const std::string sets = config.settings.at(data::kTestSetsKey).value;
   changes.push_back(
       {{"key", data::kTestSetsKey}, {"before", sets}, {"now", sets}, {"affects_weights", true}});
 }

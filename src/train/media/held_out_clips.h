@@ -30,7 +30,7 @@ void remember_test_clips(TrainConfig& config, const std::vector<data::HeldOutCli
                          const Warn& warn);
 
 /// If resuming would hold out further test clips, notes in `changes`, the result of
-/// `changed_settings`, that `evaluation.datasets` affects the weights.
+/// `changed_keys`, that `evaluation.datasets` affects the weights.
 void note_new_test_clips(TrainConfig config, nlohmann::json& changes);
 
 }  // namespace oasis::train

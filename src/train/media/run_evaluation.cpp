@@ -28,6 +28,7 @@
 #include "train/run/failure_of.h"
 #include "train/training_plan.h"
 #include "trainable/run_record.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -37,8 +38,8 @@ using EvaluatedSet = eval::RepeatedEvaluation::Set;
 /// Whether the newest checkpoint of the run has no score on a test set with this identity.
 std::function<bool(const std::string&)> is_new_to_run(const std::filesystem::path& output) {
   std::set<std::string> scored;
-  if (const auto newest = CheckpointFolder(output).newest_readable(); !newest.empty()) {
-    const ValidationRecord record = read_state(newest).validation.value_or(ValidationRecord());
+  if (const auto state = StoredRun(output).state) {
+    const ValidationRecord record = state->validation.value_or(ValidationRecord());
     for (const auto& [name, history] : record.test_sets) {
       if (history.latest) scored.insert(history.latest->set.identity);
     }

@@ -9,13 +9,11 @@
 
 #include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
-#include "config/degradation_file.h"
 #include "core/files/bundled_models.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
 #include "core/files/write_file.h"
 #include "core/precision.h"
-#include "core/progress.h"
 #include "data/packed_samples.h"
 #include "model/model_files.h"
 #include "model/oasis/model_description.h"
@@ -28,20 +26,11 @@
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
 #include "train/extensions.h"
-#include "train/kinds/run_kind.h"
-#include "train/loader_plan.h"
-#include "train/media/held_out_clips.h"
-#include "train/media/rank_device.h"
-#include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
-#include "train/media/validation_clips.h"
 #include "train/precision.h"
-#include "train/run/finished_run.h"
-#include "train/run/ignored_changes.h"
-#include "train/run/own_start.h"
+#include "train/run/checkpoint_folder.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
-#include "train/run/run_session.h"
 #include "train/start_model.h"
 
 namespace oasis::train {
@@ -150,11 +139,8 @@ bool routes_through_user_code(const TrainConfig& config) {
   return pipeline && has_registered_operator(pipeline->options()) && !index_with_videos(config);
 }
 
-/// The map with which the run trains. `head_map: start` without a map in the start folder is that
-/// of a trained model, all global. For an untrained one, or where the configuration asks for
-/// another share of global heads, `routing::route` finds a map on some of the training videos
-/// (packed samples or photos, if there are no videos). Its files are kept in `<output>/routing`,
-/// map and picture also in the output folder, where a resumed run finds them again.
+}  // namespace
+
 std::string prepare_head_map(const TrainConfig& config,
                              std::shared_ptr<const data::SampleSource> source, std::int64_t samples,
                              c10::Device device, bool leads, const Warn& warn) {
@@ -162,16 +148,20 @@ std::string prepare_head_map(const TrainConfig& config,
   const std::filesystem::path file = resolve_head_map(config, about, config.output);
   if (config.head_map != "start" || is_named_head_map(file)) return file;
   routing::RouteOptions options;
-  if (config.rho) options.rho = {*config.rho};
+  options.rho = {config.rho.value_or(kDefaultRho)};
   if (std::filesystem::exists(file) && !(leads && routes_through_user_code(config)) &&
       nn::read_head_map(file, about.dit.layers, about.dit.num_heads).rho == options.rho.front()) {
-    const std::string changes =
-        ignored_changes(config, R"(routing_samples|data\.(train.*|frames|width|height))");
+    auto changes = changes_of_weights(config);
+    std::erase_if(changes, [](const config::Change& change) {
+      const std::string& key = change.key;
+      return key != "routing_samples" && !key.starts_with("data.train") && key != "data.frames" &&
+             key != "data.width" && key != "data.height";
+    });
     if (!changes.empty()) {
       warn(
           fmt::format("{} is kept, although the heads were routed with other settings ({}). To "
                       "route them again, train from scratch in an empty output folder",
-                      file.string(), changes));
+                      file.string(), describe(changes)));
     }
     return file.string();
   }
@@ -188,7 +178,10 @@ std::string prepare_head_map(const TrainConfig& config,
   const auto videos = index_with_videos(config);
   const nn::HeadMap map = videos ? route_training_videos(config, *videos, options)
                                  : route_samples(config, options, std::move(source), device);
-  update_run_record(config.output, [&config](RunRecord& record) { record.config = config.text; });
+  update_run_record(config.output, [&config](RunRecord& record) {
+    record.config = config.text;
+    record.settings = values_of(config.settings);
+  });
   for (const char* name : {"head_map.png", "head_map.yaml"}) {
     copy_bytes(options.out / name, config.output / name);
   }
@@ -197,132 +190,11 @@ std::string prepare_head_map(const TrainConfig& config,
   return file.string();
 }
 
-/// A run that read its data as earlier releases did keeps doing so.
-void resume_layout(TrainConfig& config) {
-  const auto newest = CheckpointFolder(config.output).newest_layout();
-  if (!newest) return;
-  const auto& [layout, reading] = *newest;
-  if (layout.empty() || layout == to_string(data::Layout::files)) {
-    keep_released_layout(config, config.output);
-  }
-  keep_recorded_reading(config, reading);
-  if (reading == static_cast<int>(data::Reading::by_names)) {
-    keep_released_reading(config, config.output, /*whole_clips=*/false);
-  }
-}
-
-}  // namespace
-
 std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn) {
   return extensions.samples ? checked_source(extensions.samples, config.scale)
                             : make_source_and_size_loader(config, warn);
-}
-
-Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
-                     const std::string& device_name, bool dry_run, const Extensions& extensions,
-                     bool advises) {
-  if (!config.teacher.empty() && data::packed_shards(config.data.train).empty()) {
-    throw Error(ExitCode::usage,
-                "training with a teacher requires packed samples: run oasis-data pack FOLDER with "
-                "this configuration, then train with data.train=FOLDER");
-  }
-  require_divisible_batch(config, placement.world);
-  if (!dry_run) require_same_run(config, /*reports=*/placement.rank == 0);
-  // The index is made once, and before a device is touched.
-  std::shared_ptr<const data::SampleSource> source;
-  TrainConfig prepared = config;
-  const Warn ignore = [](const std::string&) {};
-  Warn warn = ignore;
-  if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
-  std::shared_ptr<RunEvaluation> evaluation;
-  ranks.rank_0_first([&] {
-    if (config.evaluation) {
-      evaluation = std::make_shared<RunEvaluation>(config, ranks.host_collectives());
-    }
-    resume_layout(prepared);
-    resume_held_out(prepared);
-    prepared.degradation_hash = check_degradation(config, warn);
-    prepared.degradation_settings = config::degradation_settings(config.degradation);
-    source = source_of(prepared, extensions, warn);
-  });
-  prepared.data.packed = !data::packed_shards(config.data.train).empty();
-  if (config.data.repeats > 1 && !source->can_repeat()) {
-    warn(
-        "data.repeats cannot help, and is ignored: it needs videos or photos that are degraded in "
-        "blocks "
-        "larger than the crop (data.margin, data.extra_frames), not pairs or packed samples");
-    prepared.data.repeats = 1;
-  }
-  if (config.optimizer.next_model_step(0) >= config.steps) {
-    warn(fmt::format(
-        "this run will not change the model: its first update is in step {}, but train.steps is "
-        "{}. Raise train.steps, or lower optimizer.critic_updates",
-        config.optimizer.next_model_step(0) + 1, config.steps));
-  }
-  const RateSchedule& rate = config.optimizer.rate;
-  const std::int64_t decayed = std::max(rate.total_steps, rate.warmup_steps + 1);
-  if (config.steps > decayed && rate.decays() && rate.min_rate == 0) {
-    warn(fmt::format(
-        "the learning rate is 0 after step {}, so the later steps up to {} (train.steps) train "
-        "nothing. Raise or remove optimizer.schedule_steps, which is {}",
-        decayed, config.steps, rate.total_steps));
-  }
-  const c10::Device device = device_of_rank(device_name, placement);
-  if (!dry_run) keep_finished_settings(prepared);
-  prepared.precision = training_precision(prepared, device);
-  set_tf32_for(prepared.precision);
-  if (placement.rank == 0) describe_precision(config, prepared.precision, device);
-  config.kind->check(prepared, device, placement.world);
-  if (evaluation) evaluation->prepare(prepared, device, placement.world);
-  Validation validation;
-  if (!dry_run) {
-    const auto fit = [&](const TrainConfig& run, std::int64_t samples) {
-      return fit_projector(run, source, samples, device);
-    };
-    const auto route_heads = [&](const TrainConfig& run, std::int64_t samples) {
-      return prepare_head_map(run, source, samples, device, placement.rank == 0, warn);
-    };
-    std::filesystem::path start;
-    // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
-    ranks.rank_0_first([&] {
-      start = config.kind->prepare_start(
-          prepared, {fit, route_heads, warn, advises ? warn : ignore, placement.rank == 0});
-      // Only a new run scores its start model.
-      if (!CheckpointFolder(config.output).steps().empty()) start.clear();
-      validation = make_validation(prepared, device, placement.rank, warn, start);
-    });
-    if (evaluation) evaluation->score_start(start);
-  } else if (config.head_map == "start" && !describe_start(config).head_map) {
-    prepared.head_map = "all_global";  // the map that training will find costs less
-  }
-  return {std::move(prepared),       std::move(source),     device,
-          ranks.collectives(device), std::move(validation), extensions,
-          std::move(evaluation)};
-}
-
-Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::string>& overrides,
-                 const std::string& device, const Extensions& extensions) {
-  TrainConfig settings = load_config_of_rank(config, overrides, device, extensions);
-  session_ = std::make_unique<RunSession>(settings);
-  session_->ranks.run([&] {
-    refuse_output_among_data(settings);
-    keep_stored_checkpoints(settings, overrides, /*reports=*/session_->placement.rank == 0);
-    if (session_->placement.rank == 0) {
-      session_->lock.emplace(settings.output);
-      refuse_foreign_folders(settings);
-      refuse_finished_model(settings.output);
-    }
-    loop_ = make_trainer(settings, session_->ranks, session_->placement, device, /*dry_run=*/false,
-                         extensions)
-                .loop_;
-    if (const std::string changes = changes_after_the_end(settings);
-        !changes.empty() && session_->placement.rank == 0) {
-      log::warn("no step is left to train, so the changed settings are ignored ({})", changes);
-    }
-    return 0;
-  });
 }
 
 }  // namespace oasis::train

@@ -7,12 +7,12 @@
 #include <string>
 
 #include "data/sample_source.h"
-#include "train/distributed/rank_group.h"
-#include "train/loop/training_loop.h"
+#include "oasis/train/trainer.h"
 #include "train/ridge.h"
 #include "train/run/run_warnings.h"
+#include "train/train_config.h"
 
-// The start of a run, and what a model lacks that was just converted: made of training samples.
+// What a model lacks that was just converted: made of training samples.
 
 namespace oasis::train {
 
@@ -31,12 +31,13 @@ std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn = log_warning);
 
-/// The trainer of a configuration with all that a run needs: training set, its own start model,
-/// projector, head map and validation. A call of all ranks; the first makes what is missing, in a
-/// dry run nobody. `device`: as for `parse_device`; of "cuda" each rank gets the GPU of its number.
-/// Without `advises`, a reused projector gives no warning.
-Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
-                     const std::string& device, bool dry_run, const Extensions& extensions = {},
-                     bool advises = true);
+/// The map with which the run trains. `head_map: start` without a map in the start folder is that
+/// of a trained model, all global. For an untrained one, or where the configuration asks for
+/// another share of global heads, `routing::route` finds a map on some of the training videos
+/// (packed samples or photos, if there are no videos). Its files are kept in `<output>/routing`,
+/// map and picture also in the output folder, where a resumed run finds them again.
+std::string prepare_head_map(const TrainConfig& config,
+                             std::shared_ptr<const data::SampleSource> source, std::int64_t samples,
+                             c10::Device device, bool leads, const Warn& warn);
 
 }  // namespace oasis::train

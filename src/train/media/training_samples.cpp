@@ -34,6 +34,7 @@
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
 #include "train/loader_plan.h"
+#include "train/media/data_identity.h"
 #include "train/media/held_out_clips.h"
 #include "train/media/held_out_packs.h"
 #include "train/media/pack_warnings.h"
@@ -41,6 +42,7 @@
 #include "train/run/event_file.h"
 #include "train/sample_draws.h"
 #include "trainable/saved_state.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -332,13 +334,12 @@ std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config
 std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn) {
   const std::string& name = config.degradation;
   const std::uint32_t now = degrade::values_hash(name);
-  const std::filesystem::path newest = CheckpointFolder(config.output).newest_readable();
-  if (newest.empty()) return now;
-  const TrainingState saved = read_state(newest);
-  const DegradationRecord& before = saved.degradation;
+  const std::optional<TrainingState> saved = StoredRun(config.output).state;
+  if (!saved) return now;
+  const DegradationRecord& before = saved->degradation;
   if (before.name == name && before.values_hash != 0 && before.values_hash != now) {
     warn(fmt::format("degradation {} has changed since step {}: using its new values", name,
-                     saved.step));
+                     saved->step));
   }
   return now;
 }
@@ -360,6 +361,7 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
     remember_test_clips(config, held_out.clips, warn);
     for (const data::HeldOutClip& clip : held_out.clips) options.left_out.insert(clip.path);
     auto packed = std::make_shared<data::PackedSource>(data.train, options);
+    config.data.identity = identify_packed_samples(data.train);
     log::info("{} packed samples", packed->epoch_size());
     warn_of_packed_samples(config, packed->epoch_size(), warn);
     return as_learnt(std::move(packed), config);
@@ -368,6 +370,7 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
   auto pipeline = make_pipeline(config);
   data::ClipIndex index = index_training_set(config);
   log_index(config, index, warn);
+  config.data.identity = identify_clips(index.clips);
   remember_test_clips(config, index.held_out, warn);
   if (!index.clips.empty()) warn_of_unused_frame_order(data, index, warn);
   for (const data::Clip& clip : index.clips) {

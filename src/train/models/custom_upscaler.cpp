@@ -16,7 +16,7 @@
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
 #include "train/extensions.h"
-#include "trainable/run_record.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -107,13 +107,13 @@ class CustomUpscaler final : public model::ClipModel {
 std::shared_ptr<const config::ConfigNode> saved_settings(const model::ModelFolder& folder) {
   if (folder.yaml) return folder.yaml;
   const std::filesystem::path run = std::filesystem::canonical(folder.path).parent_path();
-  const std::optional<std::string> text = read_run_record(run).config;
-  if (!text) {
+  std::optional<config::ConfigNode> root = StoredRun(run).configuration();
+  if (!root) {
     log::warn("{}: there is no run.json beside it, so the custom: values are the defaults",
               folder.path.string());
+    root.emplace(config::ConfigNode::parse("{}", "the defaults"));
   }
-  return std::make_shared<const config::ConfigNode>(
-      config::ConfigNode::parse(text.value_or("{}"), run / "run.json"));
+  return std::make_shared<const config::ConfigNode>(std::move(*root));
 }
 
 }  // namespace

@@ -16,9 +16,9 @@ bool measures(const std::string& metric, const char* kind) {
 }
 
 Verdict verdict_of(const std::string& metric, double start, double best, double last,
-                   bool has_lpips_loss) {
+                   bool has_perceptual_loss) {
   const double margin =
-      metric == "psnr" && has_lpips_loss ? kToleratedDecibels : tie_margin(metric);
+      metric == "psnr" && has_perceptual_loss ? kToleratedDecibels : tie_margin(metric);
   if (std::max(start, best) - last <= margin) {
     return last > start ? Verdict::better : Verdict::inconclusive;
   }
@@ -31,7 +31,7 @@ double tie_margin(const std::string& metric) {
   return measures(metric, "psnr") ? 0.1 : measures(metric, "ssim") ? 0.002 : 0.005;
 }
 
-Advice advise(const RunScores& scores, bool has_lpips_loss) {
+Advice advise(const RunScores& scores, bool has_perceptual_loss) {
   Advice advice;
   if (!scores.last) return advice;
   ModelScore chosen = *scores.last;
@@ -47,11 +47,11 @@ Advice advise(const RunScores& scores, bool has_lpips_loss) {
   if (is_comparable(scores.start) && std::isnan(scores.start->weight)) {
     advice.obstacle = "an earlier version scored step 0, and not as oasis-infer runs that model";
   } else if (is_comparable(scores.start)) {
-    advice.verdict =
-        verdict_of(metric, scores.start->merit(metric), best, chosen.merit(metric), has_lpips_loss);
+    advice.verdict = verdict_of(metric, scores.start->merit(metric), best, chosen.merit(metric),
+                                has_perceptual_loss);
   }
   const Verdict without_start =
-      verdict_of(metric, -HUGE_VAL, best, chosen.merit(metric), has_lpips_loss);
+      verdict_of(metric, -HUGE_VAL, best, chosen.merit(metric), has_perceptual_loss);
   if (advice.verdict.value_or(without_start) == Verdict::best_is_better) {
     advice.folder = "best";
     chosen = *scores.best;

@@ -33,6 +33,6 @@ double tie_margin(const std::string& metric);
 
 /// Decides from a finished run's scores whether to recommend its final model, its best model or its
 /// start model (docs/runs.md, "Did it help?").
-Advice advise(const RunScores& scores, bool has_lpips_loss);
+Advice advise(const RunScores& scores, bool has_perceptual_loss);
 
 }  // namespace oasis::train

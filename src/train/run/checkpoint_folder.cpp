@@ -87,27 +87,6 @@ fs::path CheckpointFolder::path_of(std::int64_t step) const {
   return folder_ / checkpoint_name(step);
 }
 
-fs::path CheckpointFolder::newest_readable() const {
-  const std::vector<std::int64_t> all = steps();
-  for (auto step = all.rbegin(); step != all.rend(); ++step) {
-    if (failure_of([&] { read_state(path_of(*step)); }).empty()) return path_of(*step);
-  }
-  return {};  // `load_newest` reports the damaged ones
-}
-
-std::optional<std::string> CheckpointFolder::newest_precision() const {
-  const fs::path newest = newest_readable();
-  if (newest.empty()) return std::nullopt;
-  return read_state(newest).precision;
-}
-
-std::optional<std::pair<std::string, int>> CheckpointFolder::newest_layout() const {
-  const fs::path newest = newest_readable();
-  if (newest.empty()) return std::nullopt;
-  const TrainingState state = read_state(newest);
-  return std::pair{state.layout, state.reading};
-}
-
 bool CheckpointFolder::save(const TrainingState& state, const Retention& retention,
                             Comm& comm) const {
   const bool leads = comm.rank() == 0;

@@ -5,7 +5,6 @@
 #include <limits>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "checkpoint/state_dict.h"
@@ -51,15 +50,6 @@ class CheckpointFolder {
 
   /// The steps of complete checkpoints, or of folders with an ending, ascending.
   std::vector<std::int64_t> steps(const std::string& ending = "") const;
-
-  /// The newest checkpoint whose state.json can be read; empty without one.
-  std::filesystem::path newest_readable() const;
-
-  /// The precision of the newest checkpoint that can be read; nothing without one.
-  std::optional<std::string> newest_precision() const;
-
-  /// Its layout and reading; empty and 1 if a release that had none wrote it.
-  std::optional<std::pair<std::string, int>> newest_layout() const;
 
   /// The checkpoint of a step. `oasis::Error` if it is not there, cannot be read, has other values
   /// than were written, or weights that are not finite.

@@ -8,24 +8,19 @@
 #include "train/kinds/run_kind.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
-#include "train/run/ignored_changes.h"
+#include "train/run/resume_check.h"
 #include "train/run/run_results.h"
 
 namespace oasis::train {
 namespace {
 
-/// Returns the state.json of the newest checkpoint if that checkpoint has reached `train.steps`,
-/// and nothing otherwise.
-std::optional<TrainingState> final_state(const TrainConfig& config) {
-  const std::filesystem::path newest = CheckpointFolder(config.output).newest_readable();
-  if (newest.empty()) return std::nullopt;
-  TrainingState state = read_state(newest);
-  return state.step >= config.steps ? std::optional(std::move(state)) : std::nullopt;
+bool has_no_step_left(const StoredRun& run, const TrainConfig& config) {
+  return run.state && run.state->step >= config.steps;
 }
 
 bool lacks_validation(const TrainConfig& config, const TrainingState& state) {
   const auto latest = state.validation.value_or(ValidationRecord()).latest.value_or(ModelScore());
-  const std::string metric = selection_metric(config.best.name(), config.text);
+  const std::string metric = config.best.stored_name();
   return config.evaluation || (!config.data.validation.empty() &&
                                (latest.step != state.step || !latest.merits.contains(metric)));
 }
@@ -47,29 +42,35 @@ bool has_result(const std::filesystem::path& output, std::int64_t step) {
 }
 
 void keep_finished_settings(TrainConfig& config) {
-  const std::optional<TrainingState> stated = final_state(config);
-  if (!stated || (stated->config == config.text && stated->adapter == config.adapter)) return;
+  const StoredRun run(config.output);
+  if (!has_no_step_left(run, config)) return;
+  if (run.state->config == config.text && run.state->adapter == config.adapter) return;
   TrainingState saved;
   // If the last checkpoint is damaged, the run will resume from an earlier one and train again, so
   // the new settings do apply.
-  if (!failure_of([&] { saved = CheckpointFolder(config.output).load(stated->step); }).empty()) {
+  if (!failure_of([&] { saved = CheckpointFolder(config.output).load(run.state->step); }).empty()) {
     return;
   }
-  const auto root = config::ConfigNode::parse(saved.config, "the checkpoint's settings");
-  config.adapter = saved.adapter;
-  config.precision = saved.precision;
-  config.seed = static_cast<std::uint64_t>(root.integer("seed", 0));
-  config.teacher = root.text("teacher", "");
+  const SavedRecipe recipe = read_saved_recipe(saved);
+  config.adapter = recipe.adapter;
+  config.precision = recipe.precision;
+  config.seed = recipe.seed;
+  config.teacher = recipe.teacher;
   // Enable the EMA only if the checkpoint has one. Its decay is irrelevant, as no step will run.
   config.optimizer.ema_decay =
       saved.shards.front().contains("ema") ? std::optional(0.0) : std::nullopt;
-  config.kind->restore_settings(config, saved.config, [&] {
+  config.kind->restore_settings(config, run, [&] {
     return !has_result(config.output, saved.step) || lacks_validation(config, saved);
   });
 }
 
 std::string changes_after_the_end(const TrainConfig& config) {
-  return final_state(config) ? ignored_changes(config, R"((?!(start|train\.steps)$).*)") : "";
+  if (!has_no_step_left(StoredRun(config.output), config)) return {};
+  auto found = changes_of_weights(config);
+  std::erase_if(found, [](const config::Change& change) {
+    return change.key == "start" || change.key == "train.steps";
+  });
+  return describe(found);
 }
 
 }  // namespace oasis::train

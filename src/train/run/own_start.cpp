@@ -20,6 +20,7 @@
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
 #include "train/start_model.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -122,8 +123,7 @@ bool is_copy_of_start(const fs::path& copy, const TrainConfig& config, const Mod
 }  // namespace
 
 fs::path stated_start(const TrainConfig& config) {
-  if (config.text.empty()) return config.start;
-  return path_from(config::ConfigNode::parse(config.text, "the configuration").text("start", ""));
+  return config.stated_start.empty() ? config.start : config.stated_start;
 }
 
 fs::path find_own_start(const fs::path& name, const fs::path& output) {
@@ -134,13 +134,10 @@ fs::path find_own_start(const fs::path& name, const fs::path& output) {
   if (std::getline(file, source) && source == source_name(name)) return copy;
   // The copy was not made from the path `name`, but the run may have been moved or begun by an
   // earlier release. Accept the copy if the newest checkpoint's `start` setting equals `name`.
-  const fs::path newest = CheckpointFolder(output).newest_readable();
-  if (newest.empty()) return {};
-  const TrainingState saved = read_state(newest);
-  const auto recipe =
-      read_saved_recipe(config::ConfigNode::parse(saved.config, newest / "state.json"));
-  const bool has_copy = !source.empty() || saved.origin.start_from_run == kOwnStart;
-  return has_copy && recipe.start / "" == name / "" ? copy : fs::path();
+  const std::optional<TrainingState> saved = StoredRun(output).state;
+  if (!saved) return {};
+  const bool has_copy = !source.empty() || saved->origin.start_from_run == kOwnStart;
+  return has_copy && read_saved_recipe(*saved).start / "" == name / "" ? copy : fs::path();
 }
 
 std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity saved) {
@@ -184,9 +181,8 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
 void keep_start(const TrainConfig& config) {
   const fs::path folder = config.output / kOwnStart;
   const fs::path copy = own_start_path(config.output, config.start);
-  const CheckpointFolder checkpoints(config.output);
-  const fs::path newest = checkpoints.newest_readable();
-  const bool resumes = !checkpoints.steps().empty();
+  const StoredRun run(config.output);
+  const bool resumes = !CheckpointFolder(config.output).steps().empty();
   if (source_name(config.start) == source_name(copy)) {
     const fs::path changed = changed_file(copy, config.output);
     if (changed.empty()) return;
@@ -196,7 +192,7 @@ void keep_start(const TrainConfig& config) {
                             "{} and set start to an intact copy of that model",
                             changed.string(), folder.string()));
   }
-  const ModelIdentity saved = newest.empty() ? ModelIdentity() : read_state(newest).origin.identity;
+  const ModelIdentity saved = run.state ? run.state->origin.identity : ModelIdentity();
   const bool is_ours = fs::exists(source_file(config.output));
   if (is_model(copy) && (resumes || !is_ours) && is_copy_of_start(copy, config, saved) &&
       changed_file(copy, config.output).empty()) {
@@ -215,10 +211,11 @@ void keep_start(const TrainConfig& config) {
   // the hashes listed in model.yaml, without reading the files.
   if (!saved.empty() && !fits_projector_only_in_copy(config) &&
       !has_identity(model::model_at(made), saved)) {
-    throw Error(ExitCode::usage,
-                fmt::format("start: the weights in {} have changed since the run began: restore "
-                            "them{}",
-                            config.start.string(), catalogue::advice_on_lost_start(newest)));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("start: the weights in {} have changed since the run began: restore "
+                    "them{}",
+                    config.start.string(), catalogue::advice_on_lost_start(run.checkpoint)));
   }
   replace_folder(claim, folder);
   // This call caches the files' hashes, so that loading a checkpoint need not compute them.

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
-#include <regex>
 #include <string>
 #include <vector>
 
@@ -16,72 +15,45 @@
 #include "model/oasis/adapter.h"
 #include "model/oasis/model_description.h"
 #include "oasis/core/log.h"
-#include "train/config/stated_settings.h"
 #include "train/kinds/run_kind.h"
-#include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
 #include "train/run/run_results.h"
+#include "train/run/stored_settings.h"
 #include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
 
 namespace fs = std::filesystem;
-using KeyValues = std::map<std::string, std::string>;
-using ChangedKey = std::array<std::string, 3>;  ///< the key, its old value and its new value
+using config::Effect;
+using config::Settings;
 
-/// Compares two values as text or as numbers, so that "1e-3" equals "0.001".
-bool same_value(const std::string& a, const std::string& b) {
-  char *rest_a = nullptr, *rest_b = nullptr;
-  return a == b || (std::strtod(a.c_str(), &rest_a) == std::strtod(b.c_str(), &rest_b) &&
-                    *rest_a == '\0' && *rest_b == '\0');
-}
-
-std::vector<ChangedKey> differences(KeyValues before, KeyValues now) {
-  for (const auto& item : before) now.emplace(item.first, "(not set)");
-  std::vector<ChangedKey> changes;
-  for (const auto& [key, value] : now) {
-    const std::string& earlier = before.emplace(key, "(not set)").first->second;
-    if (!same_value(earlier, value)) changes.push_back({key, earlier, value});
+/// Returns the settings of `run`, and those of `config` as it would store them.
+std::pair<Settings, Settings> settings_then_and_now(const StoredRun& run,
+                                                    const TrainConfig& config) {
+  Settings before = stored_settings(run, config.start), now = config.settings;
+  for (auto& [key, setting] : now) setting.value = as_recorded(setting.value);
+  if (!run.state) return {before, now};
+  // A run of an early release keeps that release's rules for finding clips, until these keys are
+  // set.
+  if (config.data.layout && (run.state->layout.empty() || run.state->layout == "files")) {
+    before["data.layout"].value = "files";
   }
-  return changes;
-}
-
-/// Returns "KEY: BEFORE -> NOW" for each key whose value differs.
-std::vector<std::string> changed_keys(const KeyValues& before, const KeyValues& now) {
-  std::vector<std::string> lines;
-  for (const auto& [key, earlier, value] : differences(before, now)) {
-    lines.push_back(fmt::format("{}: {} -> {}", key, earlier, value));
+  if (config.data.check_content &&
+      run.state->reading == static_cast<int>(data::Reading::by_names)) {
+    before["data.check_content"].value = "false";
   }
-  return lines;
-}
-
-KeyValues stated_keys(const std::string& text) {
-  return stated_settings(config::ConfigNode::parse(as_recorded(text), "the settings"));
-}
-
-/// The timestep and sigma with which `recipe` trains the start model of `config`.
-KeyValues step_keys(const TrainConfig& config, const ModelRecipe& recipe) {
-  const model::ModelDescription about = describe_start(config, recipe);
-  return {{"timestep", fmt::to_string(about.timestep)}, {"sigma", fmt::to_string(about.sigma)}};
-}
-
-/// Returns the keys and values of the configuration `text`, together with the adapter's settings,
-/// which include the defaults that `text` omits.
-KeyValues keys_with_adapter(const std::string& text, const std::string& adapter) {
-  KeyValues keys = model::adapter_document(as_recorded(adapter), "state.json").flattened();
-  keys.merge(stated_keys(text));
-  return keys;
+  return {before, now};
 }
 
 /// Returns the changed adapter settings if they prevent resuming from `saved`: the adapter has
 /// another name, or its trained parameters have other shapes. Otherwise returns an empty list. The
 /// adapter's buffers are checked later, when they are loaded.
-std::vector<std::string> adapter_conflicts(const TrainingState& saved, const TrainConfig& config) {
-  KeyValues before = model::adapter_document(saved.adapter, "state.json").flattened();
-  KeyValues now = model::adapter_document(as_recorded(config.adapter)).flattened();
-  std::vector<std::string> changes = changed_keys(before, now);
-  if (before["adapter.name"] != now["adapter.name"]) return changes;
+std::vector<config::Change> adapter_conflicts(const TrainingState& saved,
+                                              const TrainConfig& config) {
+  const Settings before = adapter_settings(saved.adapter);
+  const Settings now = adapter_settings(as_recorded(config.adapter));
+  if (text_of(before, "adapter.name") != text_of(now, "adapter.name")) return changes(before, now);
   const auto& adapter = config.adapter_needs.instance;
   if (!adapter || !saved.composition || config.parts == TrainedParts::decoder) return {};
   std::map<std::string, std::vector<std::int64_t>> saved_shapes, shapes;
@@ -91,7 +63,7 @@ std::vector<std::string> adapter_conflicts(const TrainingState& saved, const Tra
   for (const auto& [name, tensor] : adapter_state(*adapter)) {
     if (tensor.requires_grad()) shapes["adapter." + name] = tensor.sizes().vec();
   }
-  return shapes == saved_shapes ? std::vector<std::string>() : changes;
+  return shapes == saved_shapes ? std::vector<config::Change>() : changes(before, now);
 }
 
 bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
@@ -134,20 +106,19 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   return now.layers != before.layers || now.window != before.window;
 }
 
+bool is_dataset(const std::string& key) {
+  return key.starts_with("data.train") || key.starts_with("data.validation");
+}
+
 /// Whether the dataset path under `key` changed only because the data was moved. Returns JSON:
 ///
 /// - true if the old path no longer exists, or is the same folder as the new one;
 /// - null (unknown) if the new path may be a copy, as it has the same place under `data.train`;
 /// - false otherwise.
-nlohmann::json has_data_moved(const std::string& key, const KeyValues& before,
-                              const KeyValues& now) {
+nlohmann::json has_data_moved(const std::string& key, const Settings& before, const Settings& now) {
   if (!before.contains(key) || !now.contains(key)) return false;
-  const auto path_at = [](const KeyValues& keys, const std::string& name) {
-    const std::string value = keys.contains(name) ? keys.at(name) : ".";
-    const auto node = config::ConfigNode::parse("path: " + value, name);
-    return (fs::current_path() / path_from(node.text("path", "")) / "")
-        .lexically_normal()
-        .parent_path();
+  const auto path_at = [](const Settings& settings, const std::string& name) {
+    return (fs::current_path() / text_of(settings, name) / "").lexically_normal().parent_path();
   };
   const fs::path from = path_at(before, key), to = path_at(now, key);
   std::error_code error;
@@ -159,62 +130,67 @@ nlohmann::json has_data_moved(const std::string& key, const KeyValues& before,
 
 }  // namespace
 
-nlohmann::json changed_settings(const std::string& before, const std::string& now,
-                                const std::string& adapter_before, const std::string& adapter_now) {
-  // The keys that do not affect the trained weights, apart from rounding. `data.validation` does
-  // affect them, because validation clips are excluded from training.
-  const std::regex neutral(
-      R"(output|evaluation\..*|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
-      R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
-  auto changes = nlohmann::json::array();
-  const KeyValues old_keys = keys_with_adapter(before, adapter_before);
-  const KeyValues new_keys = keys_with_adapter(now, adapter_now);
-  for (const auto& [key, earlier, value] : differences(old_keys, new_keys)) {
-    changes.push_back({{"key", key}, {"before", earlier}, {"now", value}});
-    changes.back()["affects_weights"] = !std::regex_match(key, neutral);
-    if (key.starts_with("data.train") || key.starts_with("data.validation")) {
-      changes.back()["moved"] = has_data_moved(key, old_keys, new_keys);
-    }
+nlohmann::json changed_keys(const Settings& before, const Settings& now) {
+  auto list = nlohmann::json::array();
+  for (const auto& [key, earlier, value, effect] : changes(before, now)) {
+    list.push_back({{"key", key},
+                    {"before", earlier},
+                    {"now", value},
+                    {"affects_weights", effect >= Effect::weights}});
+    if (is_dataset(key)) list.back()["moved"] = has_data_moved(key, before, now);
   }
-  return changes;
+  return list;
 }
 
-std::vector<std::string> changes_to_the_step(const TrainConfig& config, const ResumedRun& run) {
-  const auto& [checkpoint, origin, before, now] = run;
-  std::vector<std::string> changes =
-      changed_keys(step_keys(config, before), step_keys(config, now));
+nlohmann::json changed_keys(const StoredRun& run, const TrainConfig& config) {
+  const auto [before, now] = settings_then_and_now(run, config);
+  return changed_keys(before, now);
+}
+
+std::vector<config::Change> changes_of_weights(const TrainConfig& config) {
+  const auto both = settings_then_and_now(StoredRun(config.output), config);
+  if (both.first.empty()) return {};
+  auto found = changes(both.first, both.second, Effect::weights);
+  std::erase_if(found, [&both](const config::Change& change) {
+    return is_dataset(change.key) && has_data_moved(change.key, both.first, both.second) == true;
+  });
+  return found;
+}
+
+std::vector<std::string> changes_to_the_heads(const TrainConfig& config, const StoredRun& run) {
+  const RunOrigin& origin = run.state->origin;
+  const SavedRecipe before = read_saved_recipe(*run.state);
   const bool identified = !origin.identity.empty();
-  if (changes.empty() && (identified || before.head_map != now.head_map || before.rho != now.rho)) {
-    const std::string heads = identified
-                                  ? saved_head_map(origin, checkpoint)
-                                  : resolve_head_map(before, describe_start(config), config.output);
-    if (has_other_heads(config, heads)) changes.push_back("head_map or rho: the run uses " + heads);
-  }
-  return changes;
+  if (!identified && before.head_map == config.head_map && before.rho == config.rho) return {};
+  const std::string heads = identified
+                                ? saved_head_map(origin, run.checkpoint)
+                                : resolve_head_map(before, describe_start(config), config.output);
+  if (!has_other_heads(config, heads)) return {};
+  return {"head_map or rho: the run uses " + heads};
 }
 
 void require_same_run(const TrainConfig& config, bool reports) {
-  const fs::path newest = CheckpointFolder(config.output).newest_readable();
-  if (newest.empty()) return;
-  const TrainingState saved = read_state(newest);
-  const auto saved_root = config::ConfigNode::parse(saved.config, newest / "state.json");
-  const auto root = config::ConfigNode::parse(config.text, "the configuration");
-  const SavedRecipe before = read_saved_recipe(saved_root), now = read_saved_recipe(root);
+  const StoredRun run(config.output);
+  if (!run.state) return;
+  const TrainingState& saved = *run.state;
+  const auto [before, now] = settings_then_and_now(run, config);
+  const std::string start_before = text_of(before, "start"), start_now = text_of(now, "start");
 
-  std::vector<std::string> conflicts = changed_keys(fixed_keys(before), fixed_keys(now));
+  std::vector<std::string> conflicts;
+  const auto add_conflicts = [&conflicts](const std::vector<config::Change>& found) {
+    if (!found.empty()) conflicts.push_back(describe(found));
+  };
+  add_conflicts(changes(before, now, Effect::model));
   const bool identified = !saved.origin.identity.empty();
   std::string advice;
   if (identified && !is_saved_start(config, saved.origin)) {
-    if (conflicts.empty()) advice = catalogue::advice_on_lost_start(newest);
-    conflicts.push_back(
-        before.start == now.start
-            ? fmt::format("start: {} has changed", now.start.string())
-            : fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
+    if (conflicts.empty()) advice = catalogue::advice_on_lost_start(run.checkpoint);
+    conflicts.push_back(start_before == start_now
+                            ? fmt::format("start: {} has changed", start_now)
+                            : fmt::format("start: {} -> {}", start_before, start_now));
   }
-  if (conflicts.empty()) conflicts = adapter_conflicts(saved, config);
-  if (conflicts.empty()) {
-    conflicts = config.kind->resume_conflicts(config, {newest, saved.origin, before, now});
-  }
+  if (conflicts.empty()) add_conflicts(adapter_conflicts(saved, config));
+  if (conflicts.empty()) conflicts = config.kind->resume_conflicts(config, run);
   if (!conflicts.empty() && conflicts.front().starts_with("lora.")) {
     advice = fmt::format(", with --set start={} to keep its progress", as_typed(config.output));
   }
@@ -230,27 +206,24 @@ void require_same_run(const TrainConfig& config, bool reports) {
         "start: {} now has other weights, or other settings in model.yaml, than when this run "
         "began. The run continues from its own copy; to train from the changed model, choose "
         "another output",
-        now.start.string());
+        start_now);
   }
-  if (!identified && before.start != now.start) {
+  if (!identified && start_before != start_now) {
     log::warn(
         "start was {} and is now {}: this older checkpoint cannot tell whether they are the same "
         "model",
-        before.start.string(), now.start.string());
+        start_before, start_now);
   }
-  for (const std::string& change : changed_keys(keys_with_adapter(saved.config, saved.adapter),
-                                                keys_with_adapter(config.text, config.adapter))) {
-    log::info("changed since step {}: {}", saved.step, change);
+  for (const config::Change& change : changes(before, now)) {
+    log::info("changed since step {}: {}", saved.step, config::describe({change}));
   }
 }
 
 void keep_stored_checkpoints(TrainConfig& config, const std::vector<std::string>& overrides,
                              bool reports) {
-  const fs::path newest = CheckpointFolder(config.output).newest_readable();
-  if (newest.empty() || config::sets_key(overrides, "train", "keep_last")) return;
-  const auto saved = config::ConfigNode::parse(read_state(newest).config, newest / "state.json");
-  std::int64_t stored = TrainConfig().keep_last;
-  if (saved.has("train")) stored = saved.child("train").integer("keep_last", stored);
+  const StoredRun run(config.output);
+  if (!run.state || config::sets_key(overrides, "train", "keep_last")) return;
+  const std::int64_t stored = std::atoll(text_of(stored_settings(run), "train.keep_last").c_str());
   if (stored <= config.keep_last) return;
   if (reports) {
     log::info(
@@ -259,8 +232,7 @@ void keep_stored_checkpoints(TrainConfig& config, const std::vector<std::string>
         stored, config.keep_last);
   }
   config.keep_last = stored;
-  // Checkpoints store this text, so later resumes keep the value too.
-  config.text = config::with_override(config.text, fmt::format("train.keep_last={}", stored));
+  config.settings["train.keep_last"].value = fmt::to_string(stored);
 }
 
 }  // namespace oasis::train

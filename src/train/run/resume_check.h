@@ -3,26 +3,22 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "train/train_config.h"
-#include "trainable/run_origin.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 
-/// Returns the differences between two YAML configurations, as the array `changed_keys` that
-/// `--plan --json` prints. Pass both runs' full adapter settings (`ModelRecipe::adapter`) to also
-/// detect changes in an adapter's defaults.
-nlohmann::json changed_settings(const std::string& before, const std::string& now,
-                                const std::string& adapter_before = {},
-                                const std::string& adapter_now = {});
+/// Returns the differences between two records of settings, as the array `changed_keys` that
+/// `--plan --json` prints.
+nlohmann::json changed_keys(const config::Settings& before, const config::Settings& now);
+/// The same from `run` to `config`.
+nlohmann::json changed_keys(const StoredRun& run, const TrainConfig& config);
 
-/// A run's newest checkpoint, and the model's settings then and now, as they were written.
-struct ResumedRun {
-  std::filesystem::path checkpoint;
-  RunOrigin origin;
-  ModelRecipe before, now;
-};
+/// Lists the changes since the run in `config.output` last stored its settings that would give
+/// other weights. A dataset that has only moved is left out.
+std::vector<config::Change> changes_of_weights(const TrainConfig& config);
 
-/// Lists the changes to the timestep, sigma and head map of an OASIS model since its checkpoint.
-std::vector<std::string> changes_to_the_step(const TrainConfig& config, const ResumedRun& run);
+/// Says so if `config` gives an OASIS model another head map than the checkpoint of `run` has.
+std::vector<std::string> changes_to_the_heads(const TrainConfig& config, const StoredRun& run);
 
 /// Checks that `config` can resume the newest checkpoint in its output folder, if there is one.
 /// Throws `oasis::Error` (usage) if the stage, start model or architecture differs. If `reports` is

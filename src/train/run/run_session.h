@@ -1,7 +1,7 @@
 #pragma once
 
-#include <filesystem>
 #include <optional>
+#include <utility>
 
 #include "train/distributed/rank_group.h"
 #include "train/run/output_lock.h"
@@ -9,21 +9,24 @@
 
 namespace oasis::train {
 
-/// The extra state of a `Trainer` that a user's program opens from a configuration file: the
+/// What a process holds from the start of a run to its end: the configuration as it was read, the
 /// connection to the other ranks, and the lock on the output folder.
 struct RunSession {
   /// Connects to the other ranks, if a launcher has started any.
-  explicit RunSession(const TrainConfig& config)
-      : output(config.output),
-        placement(find_placement(process_environment)),
+  explicit RunSession(TrainConfig settings,
+                      const Placement& place = find_placement(process_environment))
+      : config(std::move(settings)),
+        placement(place),
         ranks(placement, config.rank_timeout_seconds) {}
 
-  std::filesystem::path output;
+  bool leads() const { return placement.rank == 0; }
+
+  TrainConfig config;
   Placement placement;
   RankGroup ranks;
   std::optional<OutputLock> lock;  ///< only rank 0 holds the lock
-  /// Whether `resume` has been called since the last `run`. If not, `run` refuses an output folder
-  /// that has checkpoints.
+  /// Whether `Trainer::resume` has been called since the last `run`. If not, `run` refuses an
+  /// output folder that has checkpoints.
   bool may_overwrite = false;
 };
 

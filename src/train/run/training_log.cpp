@@ -8,7 +8,6 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
-#include "config/config_node.h"
 #include "core/files/json_file.h"
 #include "core/files/utf8_name.h"
 #include "oasis/core/error.h"
@@ -17,7 +16,7 @@
 #include "train/run/failure_of.h"
 #include "train/run/make_room.h"
 #include "train/run/run_warnings.h"
-#include "trainable/run_record.h"
+#include "train/run/stored_settings.h"
 
 namespace oasis::train {
 namespace {
@@ -80,12 +79,6 @@ std::map<std::string, double> bicubic_scores(const fs::path& output) {
   return scores;
 }
 
-/// Returns the keys and values of a run's configuration.
-std::map<std::string, std::string> settings_of(const RunRecord& record) {
-  if (!record.config || record.config->empty()) return {};
-  return config::ConfigNode::parse(*record.config, "run.json").flattened();
-}
-
 // The newest picture of each validation clip.
 Json newest_pictures(const fs::path& output) {
   std::map<std::string, fs::path> newest;
@@ -130,7 +123,8 @@ void TrainingLog::flush() {
 
 void write_report_page(const fs::path& output) {
   Json curves = Json::array();
-  const RunRecord record = read_run_record(output);
+  const StoredRun run = StoredRun::at_end(output);
+  const RunRecord& record = run.record;
   const std::map<std::string, double> bicubic = bicubic_scores(output);
   for (const auto& [name, curve] : read_curves(output)) {
     curves.push_back(curve_json(name, curve));
@@ -139,7 +133,7 @@ void write_report_page(const fs::path& output) {
   }
   const Json page = {{"output", fs::absolute(output).filename().string()},
                      {"warnings", kept_warnings(output)},
-                     {"settings", settings_of(record)},
+                     {"settings", values_of(stored_settings(run))},
                      {"degradation", record.degradation},
                      {"curves", std::move(curves)},
                      {"pictures", newest_pictures(output)}};

@@ -7,6 +7,7 @@
 #include "../train_program.h"
 #include "core/assumed_cpu_bf16.h"
 #include "support/files.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -18,7 +19,7 @@ class AutoPrecision : public TrainProgram {
     const Arguments arguments = {"--set", "train.steps=" + std::to_string(steps), "--set",
                                  "precision=" + precision, "--resume"};
     EXPECT_EQ(run("run", arguments), 0) << log("run");
-    return CheckpointFolder(folder_ / "run").newest_precision().value_or("none");
+    return StoredRun(folder_ / "run").state.value().precision;
   }
 };
 

@@ -238,7 +238,7 @@ TEST(EvaluationVerdict, TheMarginFollowsTheMetricAndNotTheSetsName) {
     const auto score = [&](double merit) {
       return ModelScore{.metric = metric, .merits = {{metric, merit}}, .weight = 1};
     };
-    return advise({score(-9), score(0), score(-behind_best)}, /*has_lpips_loss=*/true).folder;
+    return advise({score(-9), score(0), score(-behind_best)}, /*has_perceptual_loss=*/true).folder;
   };
   EXPECT_EQ(folder("UDM10/psnr_rgb", 0.09), "model");
   EXPECT_EQ(folder("UDM10/psnr_y", 0.11), "best");

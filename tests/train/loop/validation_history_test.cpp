@@ -6,7 +6,7 @@
 
 #include "../rank_threads.h"
 #include "../saved_runs_fixture.h"
-#include "train/media/start_folder.h"
+#include "train/start_run.h"
 #include "trainable/trainable_compact.h"
 
 namespace oasis::train {
@@ -69,7 +69,8 @@ TEST_F(ValidationHistory, OtherRanksWaitUntilRank0HasPreparedValidation) {
                                "width: 64, height: 64}}\n",
                                folder_.string()));
   const TrainConfig config =
-      load_train_config(folder_ / "custom.yaml", {}, ConfigUse::training, {.model = true});
+      load_train_config(folder_ / "custom.yaml", {"train.rank_timeout_seconds=3600"},
+                        ConfigUse::training, {.model = true});
   const int port = free_port();
   const auto as_rank = [&](int rank) {
     Extensions extensions;
@@ -79,8 +80,8 @@ TEST_F(ValidationHistory, OtherRanksWaitUntilRank0HasPreparedValidation) {
       return std::make_unique<TrainableCompact>("", NetworkConfig{4, 0}, 0, device, precision);
     };
     const Placement placement{.rank = rank, .world = 2, .local_rank = rank, .port = port};
-    RankGroup ranks(placement, 3600);
-    make_trainer(config, ranks, placement, "cpu", /*dry_run=*/false, extensions);
+    RunSession session(config, placement);
+    start_run(session, {"cpu"}, extensions);
   };
   const std::jthread other(as_rank, 1);
   as_rank(0);

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "train/end_run.h"
+
 namespace oasis::train {
 namespace {
 
@@ -40,7 +42,7 @@ TEST(Advice, RecommendsTheBestOfTheThreeAndTheFinalModelInANearTie) {
 
 TEST(Advice, TheLpipsLossMayCostTwoDecibels) {
   const auto verdict = [](double best, double last) {
-    return advise(scores_by("psnr", 30, best, last), /*has_lpips_loss=*/true).verdict;
+    return advise(scores_by("psnr", 30, best, last), /*has_perceptual_loss=*/true).verdict;
   };
   EXPECT_EQ(verdict(32.9, 31), Verdict::better);
   EXPECT_EQ(verdict(33.1, 31), Verdict::best_is_better);
@@ -49,6 +51,18 @@ TEST(Advice, TheLpipsLossMayCostTwoDecibels) {
   EXPECT_EQ(verdict(29, 27.9), Verdict::not_better);
   EXPECT_EQ(verdict(29, NAN), Verdict::not_better);
   EXPECT_EQ(advise(scores_by("lpips", -0.3, -0.4, -0.4), true).verdict, Verdict::not_better);
+}
+
+TEST(Advice, SoMayAnAdversarialOrCustomLoss) {
+  const RunScores scores = scores_by("psnr", 30, 29.6, 29.6);
+  TrainConfig plain;
+  plain.start = "start";
+  TrainConfig adversarial = plain, custom = plain;
+  adversarial.loss.adversarial = 0.01;
+  custom.supplied.losses = true;
+  EXPECT_EQ(advice_for(plain, scores).folder, "");
+  EXPECT_EQ(advice_for(adversarial, scores).folder, "model");
+  EXPECT_EQ(advice_for(custom, scores).folder, "model");
 }
 
 TEST(Advice, AModelFarBelowBicubicIsTheDefaultOnlyUnderAPerceptualMetric) {

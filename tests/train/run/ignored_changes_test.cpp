@@ -36,23 +36,17 @@ TEST_F(IgnoredChanges, AHeadMapFromOtherSettingsGivesAWarning) {
   EXPECT_THAT(train(routed + "2"), warning);
 }
 
-TEST(ChangedSettings, TheValidationClipsAffectTheWeights) {
-  const auto changes = changed_settings("data: {validation: a}", "data: {validation: b}");
-  EXPECT_EQ(changes.at(0).at("affects_weights"), true);
-}
-
 TEST_F(IgnoredChanges, ThePlanSaysWhetherTheDataHasMoved) {
   expect(0, "mkdir -p old/val 'new: 1/val' 'new: 1/other' && ln -s old link");
   const auto moved = [this](const std::string& before, const std::string& train,
                             const std::string& validation) {
     const auto data = [this](const std::string& videos, const std::string& held_out) {
-      return nlohmann::json{
-          {"data", {{"train", folder_ / videos}, {"validation", folder_ / held_out}}}}
-          .dump();
+      return config::Settings{{"data.train", {config::spelled(folder_ / videos)}},
+                              {"data.validation", {config::spelled(folder_ / held_out)}}};
     };
     nlohmann::json answers;
     for (const auto& change :
-         changed_settings(data(before + "/", before + "//val"), data(train, validation))) {
+         changed_keys(data(before + "/", before + "//val"), data(train, validation))) {
       answers.push_back(change.at("moved"));
     }
     return answers.dump();
@@ -61,7 +55,7 @@ TEST_F(IgnoredChanges, ThePlanSaysWhetherTheDataHasMoved) {
   EXPECT_EQ(moved("old", "link", "link/val"), "[true,true]");
   EXPECT_EQ(moved("old", "new: 1", "new: 1/val"), "[null,null]");
   EXPECT_EQ(moved("old", "new: 1", "new: 1/other"), "[null,false]");
-  EXPECT_EQ(changed_settings("data: {validation: a}", "data: {frames: 5}").back().at("moved"),
+  EXPECT_EQ(changed_keys({{"data.validation", {"a"}}}, config::Settings()).back().at("moved"),
             false);
 }
 

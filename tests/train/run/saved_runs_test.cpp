@@ -120,8 +120,8 @@ TEST_F(SavedRuns, ResumeListsOtherChangesAndFollowsMovedFolders) {
   expect(0, "mv run moved && mv start renamed");
   EXPECT_THAT(train("--out moved --set start=renamed --set stage=1 --set train.steps=3 --set "
                     "optimizer.lr=1e-4 --set optimizer.ema=0.90"),
-              AllOf(HasSubstr("train.steps: 2 -> 3"), HasSubstr("3.0e-3 -> 1e-4"),
-                    HasSubstr("resuming from step 2"), Not(HasSubstr("-> 0.90"))));
+              AllOf(HasSubstr("train.steps: 2 -> 3"), HasSubstr("0.003 -> 0.0001"),
+                    HasSubstr("resuming from step 2"), Not(HasSubstr("2: optimizer.ema"))));
 }
 
 TEST_F(SavedRuns, AMistypedNameGetsWhatExistsAndNoDownload) {
