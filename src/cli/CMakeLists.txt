@@ -12,7 +12,7 @@ function(oasis_command name)
   endif()
 endfunction()
 
-oasis_command(eval oasis_eval oasis_jobs oasis_convert)
+oasis_command(eval oasis_eval oasis_jobs oasis_convert oasis_train)
 oasis_command(infer oasis_jobs)
 oasis_command(like oasis_cli_infer oasis_distill)
 oasis_command(custom oasis_cli_eval oasis_cli_like)

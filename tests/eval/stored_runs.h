@@ -12,6 +12,7 @@
 #include "eval_fixture.h"
 #include "oasis/eval/results_file.h"
 #include "support/forked.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::eval {
 
@@ -59,6 +60,9 @@ class StoredRuns : public EvalTest {
     std::vector<Source> sources;
     for (const auto& [label, path] : arguments) {
       read_source(sources.emplace_back(find_source(label + "=" + (folder_ / path).string())));
+      const auto typed = train::StoredRun(sources.back().run).configuration();
+      if (!typed) continue;
+      for (const auto& [key, value] : typed->flattened()) sources.back().settings[key] = {value};
     }
     return compare_sources(std::move(sources), options);
   }

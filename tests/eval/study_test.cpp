@@ -65,9 +65,13 @@ TEST_F(SeededRuns, AreNotPairedByOtherSeeds) {
   EXPECT_THAT(other.sets[0].seed_differences, testing::IsEmpty());
 }
 
-TEST_F(SeededRuns, ListOnlyTheSettingsThatDifferBetweenMethods) {
-  EXPECT_THAT(both().settings, ElementsAre(ElementsAre("setting", "base", "ours"),
-                                           ElementsAre("loss.warp", "0.1", "off")));
+TEST_F(SeededRuns, ListEverySettingThatDiffersButTheSeed) {
+  EXPECT_THAT(
+      both().settings,
+      ElementsAre(ElementsAre("setting", "base", "ours"), ElementsAre("loss.warp", "0.1", "off"),
+                  ElementsAre("start", "s0 (seed 0), s1 (seed 1), s2 (seed 2)",
+                              "s2 (seed 2), s0 (seed 0), s1 (seed 1)")));
+  EXPECT_THAT(both().mixed_keys, testing::IsEmpty());
 }
 
 TEST_F(SeededRuns, AreAveragedOverDifferentStepsOnlyIfAllHaveFinished) {

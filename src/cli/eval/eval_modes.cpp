@@ -25,6 +25,7 @@
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
+#include "train/run/stored_settings.h"
 
 namespace oasis::cli {
 namespace {
@@ -155,6 +156,8 @@ ExitCode compare_methods(EvalOptions options) {
   for (eval::Source& source : sources) {
     throw_if_interrupted();
     eval::read_source(source);
+    if (!source.run.empty())
+      source.settings = stored_settings(train::StoredRun::at_end(source.run));
     if (!source.is_clips()) continue;
     for (const auto& clip : (source.results[""] = evaluate(options, source.path, code)).clips) {
       if (!clip.pictures.frames.empty()) options.evaluation.preferred_clips.push_back(clip.name);

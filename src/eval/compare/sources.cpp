@@ -11,10 +11,7 @@
 #include <utility>
 
 #include "catalogue/saved_runs.h"
-#include "config/config_node.h"
 #include "core/files/home_path.h"
-#include "core/files/input_identity.h"
-#include "core/files/json_file.h"
 #include "core/files/utf8_name.h"
 #include "eval/results_csv.h"
 #include "eval/sets/earlier_results.h"
@@ -23,7 +20,6 @@
 #include "oasis/eval/results_file.h"
 #include "report/curves.h"
 #include "trainable/run_record.h"
-#include "trainable/saved_state.h"
 
 namespace oasis::eval {
 namespace {
@@ -131,24 +127,6 @@ std::optional<std::int64_t> read_final_step(const Source& source, const train::R
   return was_continued ? std::nullopt : step;
 }
 
-std::map<std::string, std::string> read_run_settings(const fs::path& run, train::RunRecord record) {
-  // The runs of early releases have their configuration only in their checkpoints.
-  if (const auto steps = train::checkpoint_steps(run / "checkpoints");
-      !record.config && !steps.empty()) {
-    const fs::path state =
-        run / "checkpoints" / train::checkpoint_name(steps.back()) / "state.json";
-    record.config = read_json(state).value("config", "");
-  }
-  if (!record.config || record.config->empty()) return {};
-  auto settings = config::ConfigNode::parse(*record.config, run.string()).flattened();
-  settings.erase("output");
-  settings.try_emplace("seed", "0");
-  if (!record.degradation.empty()) {
-    settings["degradation (hash of its values)"] = short_hash(record.degradation).substr(0, 8);
-  }
-  return settings;
-}
-
 }  // namespace
 
 std::optional<std::int64_t> stored_step(const EvaluationResult& result) {
@@ -194,7 +172,6 @@ void read_source(Source& source) {
   }
   if (source.run.empty()) return;
   const train::RunRecord record = train::read_run_record(source.run);
-  source.settings = read_run_settings(source.run, record);
   source.final_step = read_final_step(source, record);
 }
 

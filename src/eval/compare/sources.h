@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "config/settings.h"
 #include "oasis/eval/results.h"
 
 namespace oasis::eval {
@@ -20,7 +21,9 @@ struct Source {
   std::vector<std::filesystem::path> files;  ///< its results files; empty for clips
   /// The scores by test set. The set of clips and of a results file has an empty name.
   std::map<std::string, EvaluationResult> results;
-  std::map<std::string, std::string> settings;  ///< of the run, by key
+  /// The values that the run has used. Only the trainer knows their defaults, so the caller of
+  /// `read_source` fills this in.
+  config::Settings settings;
   /// The step at which the run finished, or stopped early by itself. It is empty for a run that is
   /// still training or was interrupted.
   std::optional<std::int64_t> final_step;
@@ -33,7 +36,7 @@ struct Source {
 /// that has no test-set scores, and for a CSV report.
 Source find_source(const std::string& argument);
 
-/// Reads the `results` and `settings` of a source that is not clips.
+/// Reads the `results` and `final_step` of a source that is not clips.
 void read_source(Source& source);
 
 /// A run stores the step of its scores in the name of their method.

@@ -15,6 +15,7 @@
 #include "core/short_list.h"
 #include "eval/compare/comparability.h"
 #include "eval/compare/metric_selection.h"
+#include "eval/compare/run_differences.h"
 #include "eval/published.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
@@ -90,7 +91,7 @@ void assign_sets(std::vector<Source>& sources) {
 
 std::string setting_of(const Source& source, const std::string& key, const char* absent) {
   const auto found = source.settings.find(key);
-  return found == source.settings.end() ? absent : found->second;
+  return found == source.settings.end() ? absent : found->second.value;
 }
 
 std::string scored_step(const EvaluationResult& result) {
@@ -162,34 +163,6 @@ std::vector<std::string> check_steps_of_seeds(const std::vector<Source>& sources
                             notes.back(), unfinished.at(method).string()));
   }
   return notes;
-}
-
-std::vector<std::vector<std::string>> differing_settings(const std::vector<Source>& sources) {
-  std::set<std::string> keys;
-  for (const Source& source : sources) {
-    for (const auto& [key, value] : source.settings) keys.insert(key);
-  }
-  std::vector<std::vector<std::string>> rows;
-  std::vector<std::string> header;
-  for (const std::string& key : keys) {
-    std::vector<std::string> row = {key};
-    header = {"setting"};
-    bool differs_among_seeds = false;
-    for (const Source& source : sources) {
-      if (source.settings.empty()) continue;
-      const std::string value = setting_of(source, key, "not set");
-      if (header.size() > 1 && header.back() == source.label) {
-        differs_among_seeds |= value != row.back();
-        continue;
-      }
-      header.push_back(source.label);
-      row.push_back(value);
-    }
-    const bool differs = std::set(row.begin() + 1, row.end()).size() > 1;
-    if (differs && !differs_among_seeds) rows.push_back(std::move(row));
-  }
-  if (!rows.empty()) rows.insert(rows.begin(), header);
-  return rows;
 }
 
 /// Pairs the runs of equal seeds, if all methods have the same two or more. `seeds` lists those of
@@ -309,6 +282,7 @@ Study compare_sources(std::vector<Source> sources, const StudyOptions& options) 
                           scored_step(source), !source.final_step});
     study.early_steps[source.label].merge(describe_early_steps(source));
   }
+  study.mixed_keys = mixed_keys(sources);
   study.settings = differing_settings(sources);
   for (const auto& [name, methods] : methods_by_set) {
     std::vector<PublishedRow> published;

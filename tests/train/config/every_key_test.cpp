@@ -1,13 +1,17 @@
-// Each key of docs/configuration.md reaches the settings that the trainer uses.
+// Each key of docs/configuration.md reaches the settings that the trainer uses, and their record.
 #include <gmock/gmock.h>
 
 #include <functional>
+#include <nlohmann/json.hpp>
 #include <regex>
 #include <set>
 
 #include "../adapters/adapters_fixture.h"
 #include "../small_run.h"
+#include "eval/compare/run_differences.h"
 #include "support/paths.h"
+#include "train/run/resume_check.h"
+#include "train/run/stored_settings.h"
 
 namespace oasis::train::testing {
 namespace {
@@ -23,7 +27,7 @@ struct KeyRow {
   }
 
 SavedRecipe saved_recipe(const TrainConfig& config) {
-  return read_saved_recipe(config::ConfigNode::parse(config.text, ""));
+  return read_saved_recipe({.config = config.text, .shards = {}});
 }
 
 nn::NamedTensors trained_by(const TrainConfig& config) {
@@ -66,10 +70,47 @@ class ConfigurationKeys : public Adapters {
       TrainConfig with = load(all);
       EXPECT_FALSE(holds(without));
       EXPECT_TRUE(holds(with));
+      check_effect(setting.substr(0, setting.find('=')), without, with);
       if (!saved) continue;
       static_cast<ModelRecipe&>(with) = saved_recipe(with);
       EXPECT_TRUE(holds(with)) << "in the saved recipe";
     }
+  }
+
+  /// Checks that resuming a run of `before` with `now`, and comparing two such runs as seeds, both
+  /// find the change of `key`, and give it the effect that the lists here state.
+  void check_effect(const std::string& key, const TrainConfig& before,
+                    const TrainConfig& now) const {
+    static const std::regex neutral(
+        R"(output|evaluation\..*|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
+        R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
+    static const std::regex unused(R"(loss\.(lpips_trunk|lpips_linear|raft))");
+    const auto is_key = [&key](const std::string& each) {
+      return (each + ".").starts_with(key + ".");
+    };
+    std::vector<eval::Source> seeds;
+    for (const TrainConfig* config : {&before, &now}) {
+      update_run_record(folder_, [config](RunRecord& record) {
+        record.config = config->text;
+        record.settings = values_of(config->settings);
+      });
+      EXPECT_THAT(changed_keys(StoredRun(folder_), *config), ::testing::IsEmpty());
+      seeds.emplace_back().settings = stored_settings(StoredRun(folder_));
+    }
+    std::optional<bool> affects_resume;
+    for (const auto& change : changed_keys(StoredRun(folder_), before)) {
+      if (is_key(change.at("key"))) affects_resume = change.at("affects_weights").get<bool>();
+    }
+    const bool is_unused = std::regex_match(key, unused) || key == "optimizer.schedule_steps";
+    const bool affects = !is_unused && !std::regex_match(key, neutral);
+    EXPECT_EQ(affects_resume, is_unused ? std::nullopt : std::optional(affects));
+    const bool may_differ = key == "seed" || key == "start" || key == "head_map";
+    EXPECT_EQ(std::ranges::any_of(eval::mixed_keys(seeds)[""], is_key), affects && !may_differ);
+
+    // Stating every value in use, defaults included, changes nothing.
+    Overrides all;
+    for (const auto& [name, value] : values_of(now.settings)) all.push_back(name + "=" + value);
+    EXPECT_THAT(changes(now.settings, load(all).settings), ::testing::IsEmpty());
   }
 
   TrainConfig load(const Overrides& overrides) const {
