@@ -19,7 +19,7 @@ namespace oasis::eval {
 namespace {
 
 /// The number of clips in each test set (https://github.com/zhengchen1999/DOVE#datasets).
-constexpr std::pair<std::string_view, std::int64_t> kPublishedClips[] = {
+constexpr std::pair<std::string_view, std::size_t> kPublishedClips[] = {
     {"UDM10", 10}, {"SPMCS", 30}, {"YouHQ40", 40}, {"RealVSR", 50}, {"MVSR4x", 15}};
 
 // Columns of tables: metrics, and the parts of DOVER.
@@ -88,17 +88,21 @@ std::vector<PublishedRow> published_rows(const std::filesystem::path& folder,
                                            fmt::join(sets, ", ")));
 }
 
+std::size_t published_clip_count(const EvaluationResult& result) {
+  for (const auto& [set, clips] : kPublishedClips) {
+    if (!result.published.empty() && result.published.front().set.starts_with(set)) return clips;
+  }
+  return 0;
+}
+
 std::string describe_other_clip_count(const EvaluationResult& result) {
-  if (result.published.empty()) return {};
+  const std::size_t published = published_clip_count(result);
   std::int64_t scored = 0;
   for (const auto& [key, clips] : result.mean_clips) scored = std::max(scored, clips);
-  for (const auto& [set, clips] : kPublishedClips) {
-    if (!result.published.front().set.starts_with(set) || scored == clips) continue;
-    return fmt::format(
-        "the published rows are not comparable: {} has {} clips, but these means cover {}", set,
-        clips, scored);
-  }
-  return {};
+  if (published == 0 || std::cmp_equal(scored, published)) return {};
+  return fmt::format(
+      "the published rows are not comparable: {} has {} clips, but these means cover {}",
+      result.published.front().set, published, scored);
 }
 
 void fit_published_rows(EvaluationResult& result) {

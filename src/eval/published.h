@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -17,6 +18,9 @@ std::vector<PublishedRow> published_rows(const std::filesystem::path& folder,
 /// The same, but empty for a set that no file has.
 std::vector<PublishedRow> find_published_rows(const std::filesystem::path& folder,
                                               const std::string& set);
+
+/// Returns the number of clips that the published rows of `result` cover, or 0 if it is not known.
+std::size_t published_clip_count(const EvaluationResult& result);
 
 /// Returns a warning if the means of `result` cover another number of clips than its published rows
 /// do. Otherwise returns an empty string.

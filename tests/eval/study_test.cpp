@@ -76,7 +76,7 @@ TEST_F(SeededRuns, ListEverySettingThatDiffersButTheSeed) {
 
 TEST_F(SeededRuns, AreAveragedOverDifferentStepsOnlyIfAllHaveFinished) {
   EvaluationResult early = scores({10, 10});
-  early.method = "run step 5";
+  early.step = 5;
   write_file("a1/evaluation/A.json", to_json(early));
   std::filesystem::remove(folder_ / "a1/evaluation/B.json");
   write_file("a0/run.json", R"({"ended_step": 40, "result": {"step": 40, "folder": "model"}})");
@@ -109,7 +109,7 @@ TEST_F(SeededRuns, ShowTheirStepUnlessItIsTheLastOfAFinishedRun) {
   }
   EXPECT_EQ(header("b1"), "set,metric,x");
   EvaluationResult start = scores({29});
-  start.method = "run step 0";
+  start.step = 0;
   write_file("b1/evaluation/B.json", to_json(start));
   EXPECT_EQ(header("b1"), "set,metric,x (step 0 of 40 on B)");
 }
@@ -261,6 +261,7 @@ TEST_F(StoredRuns, PublishedValuesJoinTheTableOnlyIfTheyAreComparable) {
   for (const EvaluationResult& other : others) {
     EXPECT_THAT(table(other), AllOf(HasSubstr("not comparable"), Not(HasSubstr("†"))));
   }
+  EXPECT_THAT(table(others[0]), HasSubstr("PSNR ↑ (1 of 10 clips)"));
 }
 
 TEST_F(StoredRuns, NamesAndPathsMayHaveEqualsSigns) {

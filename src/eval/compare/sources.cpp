@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
-#include <regex>
 #include <system_error>
 #include <utility>
 
@@ -112,29 +111,26 @@ fs::path find_output(const ClipResult& clip, const fs::path& folder) {
   return expected;
 }
 
-std::optional<std::int64_t> read_final_step(const Source& source, const train::RunRecord& record) {
+/// Early models record no step, so the scores of such a model get that of its run here.
+std::optional<std::int64_t> read_final_step(Source& source, const train::RunRecord& record) {
   std::optional<std::int64_t> step;
   if (record.result) {
     step = record.result->step;
   } else if (model::holds_model(source.run / "model")) {
-    // Up to release 0.15.0, only oasis-train recorded a result, and early models have no step.
+    // Up to release 0.15.0, only oasis-train recorded a result.
     step = model::ModelFolder(source.run / "model").card.origin.step;
-    if (!step) step = catalogue::saved_steps(source.run, /*with_best=*/false).front().step;
+    if (!step) {
+      step = catalogue::saved_steps(source.run, /*with_best=*/false).front().step;
+      for (auto& [set, result] : source.results) result.step = result.step.value_or(*step);
+    }
   }
-  const auto is_later = [&](const auto& entry) { return step < stored_step(entry.second); };
+  const auto is_later = [&](const auto& entry) { return step < entry.second.step; };
   const bool was_continued =
       step < record.ended_step || std::ranges::any_of(source.results, is_later);
   return was_continued ? std::nullopt : step;
 }
 
 }  // namespace
-
-std::optional<std::int64_t> stored_step(const EvaluationResult& result) {
-  static const std::regex step(R"(step (\d{1,18})$)");
-  std::smatch found;
-  if (!std::regex_search(result.method, found, step)) return std::nullopt;
-  return std::stoll(found.str(1));
-}
 
 fs::path full_path(const fs::path& path) {
   return (fs::absolute(path) / "").lexically_normal().parent_path();

@@ -39,9 +39,6 @@ Source find_source(const std::string& argument);
 /// Reads the `results` and `final_step` of a source that is not clips.
 void read_source(Source& source);
 
-/// A run stores the step of its scores in the name of their method.
-std::optional<std::int64_t> stored_step(const EvaluationResult& result);
-
 /// Returns an absolute path without a trailing slash.
 std::filesystem::path full_path(const std::filesystem::path& path);
 

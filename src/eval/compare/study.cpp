@@ -95,7 +95,7 @@ std::string setting_of(const Source& source, const std::string& key, const char*
 }
 
 std::string scored_step(const EvaluationResult& result) {
-  return stored_step(result) ? std::to_string(*stored_step(result)) : "?";
+  return result.step ? std::to_string(*result.step) : "?";
 }
 
 std::string scored_step(const Source& run) {
@@ -115,11 +115,11 @@ std::set<std::string> describe_early_steps(const Source& run) {
   for (const auto& [set, result] : run.results) {
     std::string step = "step " + scored_step(result);
     if (run.final_step) {
-      if (!stored_step(result) || stored_step(result) == run.final_step) continue;
+      if (!result.step || result.step == run.final_step) continue;
       step += fmt::format(" of {}", *run.final_step);
     }
-    const auto has_other_step = [own = stored_step(result)](const auto& other) {
-      return stored_step(other.second) != own;
+    const auto has_other_step = [own = result.step](const auto& other) {
+      return other.second.step != own;
     };
     if (std::ranges::any_of(run.results, has_other_step)) step += " on " + set;
     remarks.insert(run.final_step ? step : "unfinished, " + step);
@@ -237,7 +237,8 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
   std::size_t clips = 0;
   for (const EvaluationResult& seed : results) clips = std::max(clips, count_set_clips({&seed, 1}));
   StudySet set{compare(std::move(results), options.allows_other_frames), name};
-  set.clips = std::max(clips, count_set_clips(set.methods));
+  set.clips =
+      std::max({clips, count_set_clips(set.methods), published_clip_count(set.methods.front())});
   set.has_stored_bicubic = !bicubic.empty();
   set.notes.insert(set.notes.begin(), notes.begin(), notes.end());
   add_seed_differences(set, seeds);
