@@ -29,7 +29,9 @@ optimizer: {rate: 0.001, warmup: 2}
 
 class ConfigFile : public test::FolderTest {
  protected:
-  void SetUp() override { fs::create_directories(folder_ / "start"); }
+  void SetUp() override {
+    model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 0);
+  }
 
   std::string text(const std::string& from, const std::string& to) const {
     std::string result = kGood;

@@ -7,6 +7,7 @@
 
 #include "../tiny_training.h"
 #include "model/oasis/oasis_model.h"
+#include "train/run/missing_files.h"
 
 namespace oasis::train {
 namespace {
@@ -113,8 +114,9 @@ TEST(TrainingPlan, CountsSharedRamOnce) {
 TEST(TrainingPlan, IsConfiguredFromTheCommandLine) {
   const testing::Scratch scratch;
   const std::string here = (scratch / "").string();
-  const TrainConfig config = load_train_config(
-      "nano-stage1", {"data.train=" + here, "start=" + here, "lora.rank=8", "train.offload=on"});
+  const TrainConfig config = read_train_keys(
+      "nano-stage1", {"data.train=" + here, "start=" + here, "lora.rank=8", "train.offload=on"},
+      {});
   EXPECT_EQ(config.lora.value_or(LoraOptions()).rank, 8);
   EXPECT_EQ(config.offload, Offload::on);
 }
