@@ -114,7 +114,6 @@ train::ExtensionNeeds PythonRun::create_losses(const train::CustomSettings& sett
 }
 
 train::LossTerms PythonRun::move_losses(c10::Device device) {
-  current_device_.reset_device(device);  // In the user's code, "cuda" then means this rank's GPU.
   call_python("move_losses", {device});
   return terms_;
 }

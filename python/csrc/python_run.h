@@ -1,7 +1,6 @@
 #pragma once
 
 #include <ATen/core/grad_mode.h>
-#include <c10/core/DeviceGuard.h>
 #include <c10/core/InferenceMode.h>
 #include <c10/core/impl/LocalDispatchKeySet.h>
 
@@ -30,7 +29,6 @@ class PythonRun {
   c10::InferenceMode ordinary_tensors_{false};
   at::AutoGradMode gradients_{true};
   c10::impl::ExcludeDispatchKeyGuard no_autocast_{c10::autocast_dispatch_keyset};
-  c10::OptionalDeviceGuard current_device_;
   train::Extensions extensions_;
   train::LossTerms terms_;
 };

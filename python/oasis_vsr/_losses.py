@@ -193,6 +193,11 @@ class Losses:
         for parameter in self._trained.values():
             parameter.requires_grad_(unfreeze)
 
+    def follow_parameters(self) -> None:
+        """Points the aliases to their parameters again, since the user's code may have assigned to `data`."""
+        for name, parameter in self._trained.items():
+            self._aliases[name].data = parameter.data
+
     def trained(self) -> dict[str, Tensor]:
         """The aliases of the critics' trained parameters. Call `move_to` first."""
         return self._aliases
@@ -259,9 +264,9 @@ class Losses:
         value = _call(term, _detached(inputs))
         if value.requires_grad and value.dim() == 0:  # The trainer refuses other shapes.
             value.backward()  # type: ignore[no-untyped-call]
+        self.follow_parameters()
         gradients: dict[Tensor, Tensor] = {}
         for name, parameter in self._trained.items():
-            self._aliases[name].data = parameter.data  # The loss may have assigned to `data`.
             if parameter.grad is not None:
                 gradients[self._aliases[name]], parameter.grad = parameter.grad, None
         linked: Tensor = _WithGradients.apply(value.detach(), list(gradients.values()), *gradients)  # type: ignore[no-untyped-call]

@@ -124,6 +124,8 @@ def _unread_settings() -> str:
 def _on_step(step: int, rank: int, values: dict[str, float]) -> bool:
     info = StepInfo(step, rank, values)
     _RUN.on_step(info)
+    if hasattr(_RUN, "losses"):
+        _RUN.losses.follow_parameters()
     return bool(info.stop)
 
 

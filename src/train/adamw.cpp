@@ -295,6 +295,28 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, std::int64_
   publish(window, master);
 }
 
+at::Tensor AdamW::adopt_critic_changes() {
+  const at::NoGradGuard no_grad;
+  at::Tensor has_changed = at::zeros({}, at::TensorOptions(at::kBool).device(device_));
+  for (const Window& window : windows()) {
+    if (window.first + window.count <= critic_first_) continue;
+    const at::Tensor master = fetch("master", window);
+    for (const Overlap& part :
+         overlaps(ends_, comm_->rank() * shard_ + window.first, window.count)) {
+      if (!rules_[part.tensor].of_critic) continue;
+      const at::Tensor now = part.of_tensor(parameters_[part.tensor].second);
+      const at::Tensor kept = part.of_range(master);
+      // Unchanged values keep the precision that a parameter in bf16 lacks.
+      const at::Tensor differs = now != kept.to(now.scalar_type());
+      kept.copy_(at::where(differs, now.to(at::kFloat), kept));
+      has_changed.logical_or_(differs.any());
+    }
+    store("master", window, master);
+  }
+  wait_for_transfers();
+  return has_changed;
+}
+
 void AdamW::publish(const Window& window, const at::Tensor& values) {
   const at::Tensor all = comm_->all_gather(values).view({comm_->world(), window.count});
   for (int rank = 0; rank < comm_->world(); ++rank) {

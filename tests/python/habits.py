@@ -65,6 +65,15 @@ class R1(Gan):
         return super().critic_loss(inputs) + gradient.square().sum()
 
 
+class Clipped(Gan):
+    """Clips its weights before it uses them, as WGAN does."""
+
+    def forward(self, clip: Tensor) -> Any:
+        for parameter in self.parameters():
+            parameter.data.clamp_(-0.05, 0.05)
+        return super().forward(clip)
+
+
 class Autocast(Gan):
     def forward(self, clip: Tensor) -> Any:
         with torch.autocast("cpu", torch.bfloat16):
@@ -140,6 +149,7 @@ HABITS: dict[str, Callable[[], dict[str, Any]]] = {
     "feature_matching": lambda: sharing(layers()),
     "spectral_norm": with_spectral_norm,
     "r1": lambda: {"gan": R1()},
+    "weight_clipping": lambda: {"gan": Clipped()},
     "unused_parameter": with_unused_parameter,
     "autocast": lambda: {"gan": Autocast()},
     "critic_that_freezes_itself": lambda: {"gan": Toggling()},

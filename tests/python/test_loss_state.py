@@ -14,7 +14,7 @@ from torch.utils.checkpoint import checkpoint
 
 import oasis_vsr as ov
 from habits import Balanced, Checkpointed, Features, Gan, backbone, layers
-from small_run import logged, train, weights
+from small_run import logged, train, weights, write_test_set
 from support import read_safetensors
 from test_losses import l1
 
@@ -64,6 +64,19 @@ def test_a_critic_that_assigns_to_data_is_still_trained() -> None:
     train("output=plain", losses=lambda _: {"gan": Gan()})
     train(losses=lambda _: {"gan": Assigning()})
     assert weights() == weights("plain")
+
+
+def test_weights_that_on_step_clips_are_saved_even_after_an_evaluation() -> None:
+    critic = Gan()
+
+    def clip(_: ov.StepInfo) -> None:
+        critic.head.weight.data = critic.head.weight.clamp(-0.01, 0.01)
+
+    train("train.steps=1", write_test_set(), losses=lambda _: {"gan": critic}, on_step=clip)
+    restored = Gan()
+    with pytest.warns(UserWarning, match="nothing was trained"):
+        train("train.steps=1", losses=lambda _: {"gan": restored}, resume=True)
+    assert restored.head.weight.abs().max().item() == pytest.approx(0.01)
 
 
 @pytest.mark.parametrize("reentrant", [False, True])

@@ -179,6 +179,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   composition_.add_step(updates_model, objective_.take_custom_names());
   if (!updates_model) gradient.slice(0, 0, element_count(model().trained())).zero_();
   values.merge(part_gradients_.norms(gradient));
+  if (!objective_.custom_terms().empty()) optimizer_.adopt_critic_changes();
   const StepReport update = optimizer_.step(gradient, unused_parameters());
   if (!update.skipped) buffers.broadcast(*comm_);
 

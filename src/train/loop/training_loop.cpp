@@ -195,9 +195,12 @@ bool Trainer::Loop::callback_stops(LogRow row) {
   StepInfo info{state_.step, comm_->rank(), row, training_.model()};
   const at::NoGradGuard no_grad;
   on_step_(info);
-  // A checkpoint that was saved before an evaluation lacks the callback's changes to any buffers.
-  if (saved_buffers.defined()) {
-    has_unsaved_steps_ = on_any_rank(!saved_buffers.equal(training_.buffer_bytes()));
+  const at::Tensor has_changed_critic = training_.optimizer().adopt_critic_changes();
+  // A checkpoint that was saved before an evaluation lacks the callback's changes.
+  if (!has_unsaved_steps_) {
+    has_unsaved_steps_ =
+        on_any_rank(has_changed_critic.item<bool>() ||
+                    (saved_buffers.defined() && !saved_buffers.equal(training_.buffer_bytes())));
   }
   return on_any_rank(info.stop);
 }
