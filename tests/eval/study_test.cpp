@@ -66,11 +66,11 @@ TEST_F(SeededRuns, AreNotPairedByOtherSeeds) {
 }
 
 TEST_F(SeededRuns, ListEverySettingThatDiffersButTheSeed) {
-  EXPECT_THAT(
-      both().settings,
-      ElementsAre(ElementsAre("setting", "base", "ours"), ElementsAre("loss.warp", "0.1", "off"),
-                  ElementsAre("start", "s0 (seed 0), s1 (seed 1), s2 (seed 2)",
-                              "s2 (seed 2), s0 (seed 0), s1 (seed 1)")));
+  EXPECT_THAT(both().settings, ElementsAre(ElementsAre("setting", "base", "ours"),
+                                           ElementsAre("loss.warp", "0.1", "off"),
+                                           ElementsAre("start (seed 0)", "s0", "s0"),
+                                           ElementsAre("start (seed 1)", "s1", "s1"),
+                                           ElementsAre("start (seed 2)", "s2", "s2")));
   EXPECT_THAT(both().mixed_keys, testing::IsEmpty());
 }
 

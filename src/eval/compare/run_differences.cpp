@@ -4,9 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <filesystem>
+#include <iterator>
 #include <set>
 #include <system_error>
+#include <utility>
 
 #include "core/files/input_identity.h"
 #include "oasis/core/error.h"
@@ -30,6 +33,16 @@ std::set<std::string> differing_keys(const Settings& a, const Settings& b, Effec
   return keys;
 }
 
+std::uintmax_t bytes_below(const std::filesystem::path& folder) {
+  std::uintmax_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(folder, error), end; entry != end;
+       entry.increment(error)) {
+    if (const auto size = entry->file_size(error); !error) bytes += size;
+  }
+  return bytes;
+}
+
 /// Whether the paths under `key` differ only because the runs were trained in different places.
 bool has_only_moved(const std::string& key, const Settings& a, const Settings& b) {
   if (!a.contains(key) || !b.contains(key) || !a.at(key).is_movable) return false;
@@ -37,6 +50,10 @@ bool has_only_moved(const std::string& key, const Settings& a, const Settings& b
   const std::filesystem::path ours = text_of(a, key), theirs = text_of(b, key);
   std::error_code error;
   if (equivalent(ours, theirs, error)) return true;
+  if (is_directory(ours, error) && is_directory(theirs, error)) {
+    const std::uintmax_t bytes = bytes_below(ours);
+    return bytes > 0 && bytes == bytes_below(theirs);
+  }
   const bool has_both = exists(ours, error) && exists(theirs, error);
   return ours.filename() == theirs.filename() &&
          (!has_both || total_bytes(ours) == total_bytes(theirs));
@@ -66,18 +83,32 @@ std::string shown_value(const std::string& key, const Source& run,
   return fmt::format("{} [hash {:.8}]", ours.value, ours.content);
 }
 
-/// Returns the value that the runs of `method` have under `key`, or each run's if they differ.
-std::string shown_values(const std::string& key, const std::string& method,
-                         const std::vector<Source>& sources) {
-  std::set<std::string> values;
-  std::vector<std::string> by_seed;
+/// Returns the row of `key`, or one row for each seed if the runs of a method differ in it.
+std::vector<std::vector<std::string>> rows_of_key(const std::string& key,
+                                                  const std::vector<std::string>& methods,
+                                                  const std::vector<Source>& sources) {
+  using Values = std::map<std::string, std::set<std::string>>;  // by method
+  Values of_all;
+  std::map<std::pair<std::size_t, std::string>, Values> by_seed;  // in the order of the numbers
   for (const Source& run : sources) {
-    if (run.label != method || run.settings.empty()) continue;
-    const std::string value = shown_value(key, run, sources);
-    values.insert(value);
-    by_seed.push_back(fmt::format("{} (seed {})", value, text_of(run.settings, "seed")));
+    if (run.settings.empty()) continue;
+    const std::string value = shown_value(key, run, sources), seed = text_of(run.settings, "seed");
+    of_all[run.label].insert(value);
+    by_seed[{seed.size(), seed}][run.label].insert(value);
   }
-  return values.size() == 1 ? *values.begin() : fmt::to_string(fmt::join(by_seed, ", "));
+  std::vector<std::vector<std::string>> rows;
+  const auto add_row = [&](const std::string& title, Values& values) {
+    auto& row = rows.emplace_back(1, title);
+    for (const auto& method : methods)
+      row.push_back(fmt::to_string(fmt::join(values[method], ", ")));
+  };
+  if (std::ranges::all_of(of_all, [](const auto& method) { return method.second.size() == 1; })) {
+    add_row(key, of_all);
+    return rows;
+  }
+  for (auto& [seed, values] : by_seed)
+    add_row(fmt::format("{} (seed {})", key, seed.second), values);
+  return rows;
 }
 
 }  // namespace
@@ -116,8 +147,7 @@ std::vector<std::vector<std::string>> differing_settings(const std::vector<Sourc
   std::vector<std::vector<std::string>> rows = {{"setting"}};
   rows.front().insert(rows.front().end(), methods.begin(), methods.end());
   for (const std::string& key : keys) {
-    auto& row = rows.emplace_back(1, key);
-    for (const std::string& method : methods) row.push_back(shown_values(key, method, sources));
+    std::ranges::move(rows_of_key(key, methods, sources), std::back_inserter(rows));
   }
   return rows;
 }

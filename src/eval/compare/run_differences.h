@@ -14,7 +14,7 @@ namespace oasis::eval {
 /// `oasis::Error` (usage) if two runs of a method are the same training, scored on the same set.
 std::map<std::string, std::vector<std::string>> mixed_keys(const std::vector<Source>& sources);
 
-/// Returns a header, and a row for each key that differs between any two runs, with a column for
+/// Returns a header, and the rows of each key that differs between any two runs, with a column for
 /// each method. Returns no rows if the runs differ only in `seed` and `output`.
 std::vector<std::vector<std::string>> differing_settings(const std::vector<Source>& sources);
 

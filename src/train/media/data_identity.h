@@ -10,11 +10,11 @@
 // each run found it. They read little, so an edit that keeps every size may go unnoticed.
 namespace oasis::train {
 
-/// Hashes the names and sizes of all clips, and the content of the smallest.
+/// Hashes each clip's name, dimensions and file size, and the content of the smallest clip.
 std::string identify_clips(const std::vector<data::Clip>& clips);
 
-/// Hashes the names of the shards and the folder's samples.json. Returns an empty string if it has
-/// no such file.
+/// Hashes the names of the shards, and the settings and sources from which they were made. Returns
+/// an empty string if a pack has no record of those.
 std::string identify_packed_samples(const std::filesystem::path& folder);
 
 }  // namespace oasis::train

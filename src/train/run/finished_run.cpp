@@ -67,8 +67,10 @@ void keep_finished_settings(TrainConfig& config) {
 std::string changes_after_the_end(const TrainConfig& config) {
   if (!has_no_step_left(StoredRun(config.output), config)) return {};
   auto found = changes_of_weights(config);
-  std::erase_if(found, [](const config::Change& change) {
-    return change.key == "start" || change.key == "train.steps";
+  std::erase_if(found, [&config](const config::Change& change) {
+    const bool follows_steps = change.key == "optimizer.schedule_steps" &&
+                               config.optimizer.rate.total_steps == config.steps;
+    return change.key == "start" || change.key == "train.steps" || follows_steps;
   });
   return describe(found);
 }

@@ -25,7 +25,10 @@ void add_contents(const RunRecord& record, config::Settings& settings) {
     if (settings.contains(key)) settings[key].content = short_hash(content);
   };
   if (!record.training_set.empty()) add("data.train", record.training_set);
-  if (record.start && !record.start->empty()) add("start", nlohmann::json(*record.start).dump());
+  if (ModelIdentity start = record.start.value_or(ModelIdentity()); !start.empty()) {
+    start.erase("projector.safetensors");  // The run may have fitted it, with its own seed.
+    add("start", nlohmann::json(start).dump());
+  }
   if (record.degradation.empty()) return;
   const config::YamlOrigin origin{std::make_shared<const std::string>("run.json"), 1};
   add("degradation", config::canonical_yaml(*config::parse_yaml(record.degradation, origin)));

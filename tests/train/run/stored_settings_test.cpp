@@ -3,7 +3,9 @@
 
 #include "../evaluation/test_set.h"
 #include "../saved_runs_fixture.h"
+#include "eval/compare/run_differences.h"
 #include "oasis/train/trainer.h"
+#include "train/media/data_identity.h"
 #include "trainable/run_record.h"
 
 namespace oasis::train {
@@ -93,8 +95,9 @@ TEST_F(StoredSettings, TheLibraryLeavesTheProgramsRecord) {
 TEST_F(StoredSettings, TheTableNamesAKeyInWhichSeedsDiffer) {
   train_scored("a --set optimizer.lr=0.001");
   train_scored("b --set optimizer.lr=0.05 --set seed=1 --set data.threads=3");
-  EXPECT_THAT(compare("x=a x=b"),
-              ContainsRegex("\noptimizer.lr +0.001 \\(seed 5\\), 0.05 \\(seed 1\\)\n"));
+  EXPECT_THAT(
+      compare("x=a x=b"),
+      ContainsRegex("\noptimizer.lr \\(seed 1\\) +0.05\noptimizer.lr \\(seed 5\\) +0.001\n"));
   EXPECT_THAT(read_file("table.md"), HasSubstr("x (runs differ in optimizer.lr) |"));
 }
 
@@ -104,7 +107,7 @@ TEST_F(StoredSettings, SeedsAreToldApartByTheirClipsAndNotByThePath) {
          "mkdir two && ffmpeg -v error -i one/GT/a.mkv -vf negate -c:v ffv1 two/a.mkv && "
          "ffmpeg -v error -i one/GT/b.mkv -vf negate -c:v ffv1 two/b.mkv && cp -r two copy && "
          "mkdir other && cp -r two other && "
-         "ffmpeg -v error -y -i two/a.mkv -vf hflip -c:v ffv1 other/two/a.mkv");
+         "ffmpeg -v error -y -i two/b.mkv -vf gblur -c:v ffv1 other/two/b.mkv");
   const std::string clips = " --set data.width=64 --set data.height=64 --set data.train=";
   train_scored("a" + clips + "two");
   train_scored("b --set seed=1" + clips + "copy");
@@ -113,6 +116,36 @@ TEST_F(StoredSettings, SeedsAreToldApartByTheirClipsAndNotByThePath) {
   EXPECT_THAT(compare("x=a x=b"), Not(HasSubstr("data.train")));
   compare("x=a x=c");
   EXPECT_THAT(read_file("table.md"), HasSubstr("x (runs differ in data.train) |"));
+}
+
+TEST_F(StoredSettings, FoldersWithoutAHashAreComparedByAllTheirFiles) {
+  write_file("a/train/000/0.png", "1");
+  write_file("copy/000/0.png", "1");
+  write_file("b/train/000/0.png", "22");
+  const auto mixed = [this](const char* other) {
+    std::vector<eval::Source> seeds(2);
+    for (int seed = 0; const char* name : {"a/train", other}) {
+      seeds[seed].settings = {{"seed", {std::to_string(seed)}},
+                              {"data.train", {.value = folder_ / name, .is_movable = true}}};
+      ++seed;
+    }
+    return eval::mixed_keys(seeds).size();
+  };
+  EXPECT_EQ(mixed("copy"), 0);
+  EXPECT_EQ(mixed("gone/train"), 0);
+  EXPECT_EQ(mixed("b/train"), 1);
+}
+
+TEST_F(StoredSettings, SamplesThatWerePackedAgainElsewhereAreTheSame) {
+  testing::make_test_set(folder_ / "one");
+  expect(0, "cp -r one two");
+  const auto identity = [this](const std::string& name, const std::string& options) {
+    expect(0, "oasis-train --config config.yaml --samples 2 --degrade-to " + name + options);
+    return identify_packed_samples(folder_ / name);
+  };
+  const std::string first = identity("a", " --set data.train=one/GT");
+  EXPECT_EQ(identity("b", " --set data.train=two/GT"), first);
+  EXPECT_NE(identity("c", " --set data.train=one/GT --set degradation=stage2"), first);
 }
 
 }  // namespace
