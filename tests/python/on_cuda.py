@@ -86,8 +86,13 @@ def test_a_python_loss_and_critic_give_the_values_of_the_cpu() -> None:
 @pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")
 @pytest.mark.usefixtures("training_inputs")
 def test_checkpointing_critics_and_a_cpu_scalar_give_the_values_of_the_cpu() -> None:
+    def critic(reentrant: bool) -> Gan:
+        # The linear layer gets a matrix, since the mock refuses a batched matmul that broadcasts one.
+        layers = torch.nn.Conv2d(3, 4, 8, 8), torch.nn.Flatten(), torch.nn.Linear(256, 8), torch.nn.GELU()
+        return Gan(Checkpointed(reentrant, torch.nn.Sequential(*layers)))
+
     def losses(_: object) -> dict[str, object]:
-        return {"gan": Gan(Checkpointed(False)), "reentrant": Gan(Checkpointed(True)), "late": late}
+        return {"gan": critic(False), "reentrant": critic(True), "late": late}
 
     for output, device in (("cpu", "cpu"), ("gpu", str(GPU))):
         train(f"output={output}", "batch.global=1", device=device, losses=losses)
@@ -125,7 +130,7 @@ def test_operators_and_on_step_run_on_the_gpu_of_their_rank_and_the_vram_limit_i
     train(*settings, device=str(GPU), on_step=on_step)
     assert seen == {("operator", GPU.index), ("on_step", GPU.index)}
     assert torch.cuda.current_device() == 0
-    assert logged("evaluation/set/psnr")
+    assert logged("evaluation/set/psnr_rgb")
     assert torch.cuda.get_per_process_memory_fraction(GPU) == pytest.approx(0.75)
 
 
