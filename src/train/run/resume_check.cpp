@@ -46,6 +46,15 @@ std::pair<Settings, Settings> settings_then_and_now(const StoredRun& run,
   return {before, now};
 }
 
+/// Lists the changes that prevent resuming, those of keys that the user has set first.
+std::vector<config::Change> model_conflicts(const Settings& before, const Settings& now) {
+  auto found = changes(before, now, Effect::model);
+  std::ranges::stable_partition(found, [&now](const config::Change& change) {
+    return !now.contains(change.key) || !now.at(change.key).is_inherited;
+  });
+  return found;
+}
+
 /// Returns the changed adapter settings if they prevent resuming from `saved`: the adapter has
 /// another name, or its trained parameters have other shapes. Otherwise returns an empty list. The
 /// adapter's buffers are checked later, when they are loaded.
@@ -180,7 +189,7 @@ void require_same_run(const TrainConfig& config, bool reports) {
   const auto add_conflicts = [&conflicts](const std::vector<config::Change>& found) {
     if (!found.empty()) conflicts.push_back(describe(found));
   };
-  add_conflicts(changes(before, now, Effect::model));
+  add_conflicts(model_conflicts(before, now));
   const bool identified = !saved.origin.identity.empty();
   std::string advice;
   if (identified && !is_saved_start(config, saved.origin)) {
