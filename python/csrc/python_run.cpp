@@ -14,6 +14,7 @@
 #include "callbacks.h"
 #include "config/settings_section.h"
 #include "oasis/core/error.h"
+#include "train/module_term.h"
 
 namespace oasis::python {
 namespace {
@@ -33,9 +34,8 @@ void refuse_unread_settings() {
   if (!problem.empty()) throw Error(ExitCode::usage, problem);
 }
 
-/// One Python function that returns a loss value. A critic has two. The first term of a run also
-/// stands for the tensors of all modules, since several losses may share a network.
-class PythonTerm final : public train::LossTerm {
+/// One Python function that returns a loss value. A critic has two.
+class PythonTerm final : public train::ModuleTerm {
  public:
   PythonTerm(std::int64_t index, std::string name, bool of_critic)
       : index_(index), name_(std::move(name)), of_critic_(of_critic) {}
@@ -56,6 +56,8 @@ class PythonTerm final : public train::LossTerm {
   nn::NamedTensors buffers() const override { return tensors("buffers"); }
   nn::NamedTensors frozen_buffers() const override { return tensors("frozen_buffers"); }
   nn::NamedTensors frozen() const override { return tensors("frozen"); }
+  nn::NamedTensors frozen_parameters() const override { return tensors("frozen_parameters"); }
+  bool follows_backward() const override { return of_critic_; }
 
   void after_first_update() const override {
     if (index_ == 0) refuse_unread_settings();
@@ -64,8 +66,7 @@ class PythonTerm final : public train::LossTerm {
  private:
   nn::NamedTensors tensors(const std::string& kind) const {
     nn::NamedTensors all;
-    if (index_ > 0) return all;
-    for (const auto& entry : call_python("loss_tensors", {kind})[0].toGenericDict()) {
+    for (const auto& entry : call_python("loss_tensors", {index_, kind})[0].toGenericDict()) {
       all.emplace_back(entry.key().toStringRef(), entry.value().toTensor());
     }
     return all;

@@ -10,25 +10,31 @@ namespace oasis::python {
 namespace {
 
 std::string replace_options(std::string text) {
+  // An option is a whole word. The dashes in other words, such as paths, are hidden from the rules.
+  static const std::regex starts_late(R"(([^\s(\['"`])--)"), ends_late(R"(--(?=[\w-]*(/|\.\w)))");
+  static const std::regex hidden("\x01");
+  text = std::regex_replace(std::regex_replace(text, starts_late, "$1\x01"), ends_late, "\x01");
+  const auto word = [](const std::string& option) { return std::regex(option + R"((?![\w-]))"); };
   using Rule = std::pair<std::regex, const char*>;
   static const std::vector<Rule> rules = {
-      {std::regex("the command with --resume"), "the call with --resume"},
-      {std::regex("--resume( auto)?"), "resume=True"},
-      {std::regex(R"((=\S{1,80}) --set )"), "$1 and --set "},
+      {word("the command with --resume"), "the call with --resume"},
+      {word("(--resume|--resume auto|would fit) --set"), "$1 with --set"},
+      {word("--resume( auto)?"), "resume=True"},
+      {word(R"((=\S{1,80}) --set)"), "$1 and --set"},
       {std::regex("--set "), "the override "},
-      {std::regex(R"(--out\b)"), "output"},
-      {std::regex("--device cpu --precision bf16"), "--device cpu in bf16"},
-      {std::regex("--device cpu"), "the CPU"},
-      {std::regex("pass the CPU"), "use the CPU"},
-      {std::regex("--precision (fp32|bf16|fp16)"), "$1"},
-      {std::regex(R"(--chunk (\d+) --overlap \d+)"), "chunk=$1"},
+      {word("--out"), "output"},
+      {word("--device cpu --precision bf16"), "--device cpu in bf16"},
+      {word("--device cpu"), "the CPU"},
+      {word("pass the CPU"), "use the CPU"},
+      {word("--precision (fp32|bf16|fp16)"), "$1"},
+      {word(R"(--chunk (\d+) --overlap \d+)"), "chunk=$1"},
       {std::regex("with --filter scale="), "to "},
-      {std::regex(R"(--(device|metrics|model|protocol|tile|weights)\b)"), "$1"},
-      {std::regex(" or raise --max-memory|, or pass --unchecked-weights"), ""},
-      {std::regex("--(download-weights|dry-run)"), "oasis-train $&"},
-      {std::regex("--samples"), "oasis-data pack $&"}};
+      {word("--(device|metrics|model|protocol|tile|weights)"), "$1"},
+      {word("( or raise --max-memory|, or pass --unchecked-weights)"), ""},
+      {word("--(download-weights|dry-run)"), "oasis-train $&"},
+      {word("--samples"), "oasis-data pack $&"}};
   for (const auto& [option, words] : rules) text = std::regex_replace(text, option, words);
-  return text;
+  return std::regex_replace(text, hidden, "--");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@ import abc
 import dataclasses
 import random
 import sys
+import warnings
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
@@ -53,8 +54,8 @@ class Critic(nn.Module, abc.ABC):
     """A loss whose network is trained with the model, such as a GAN's discriminator.
 
     Its modules keep the modes that you give them, so a backbone in `eval()` stays so. The trainer optimizes the
-    parameters that require gradients, and saves them and the buffers in its checkpoints. During the run, those
-    parameters are frozen except in `critic_loss`. Both methods return a scalar tensor.
+    parameters that require gradients at the start, and saves them and the buffers in its checkpoints. You can freeze
+    some of them later, in `critic_loss` or `on_step`. Both methods return a scalar tensor.
     """
 
     @abc.abstractmethod
@@ -63,7 +64,7 @@ class Critic(nn.Module, abc.ABC):
 
     @abc.abstractmethod
     def critic_loss(self, inputs: LossInputs) -> Tensor:
-        """The loss that trains this module. Its inputs are detached, so its gradient never reaches the model."""
+        """The loss that trains this module. It gets detached inputs, after the model's backward pass."""
 
 
 def images(clip: Tensor) -> Tensor:
@@ -88,19 +89,6 @@ def seed_generators() -> None:
     random.seed(torch.initial_seed())
     if numpy := sys.modules.get("numpy"):  # torch imports it if it is installed
         numpy.random.seed(random.getrandbits(32))
-
-
-class _WithGradients(torch.autograd.Function):
-    """Returns a `value` whose gradients with respect to `parameters` have already been computed."""
-
-    @staticmethod
-    def forward(context: Any, value: Tensor, gradients: list[Tensor], *parameters: Tensor) -> Tensor:
-        context.save_for_backward(*gradients)
-        return value.clone()
-
-    @staticmethod
-    def backward(context: Any, *factors: Tensor) -> Any:
-        return None, None, *(gradient.mul_(factors[0].to(gradient.device)) for gradient in context.saved_tensors)
 
 
 def _call(term: Term, inputs: LossInputs) -> Tensor:
@@ -132,9 +120,8 @@ def _is_frozen_network(module: nn.Module, trained: set[Tensor]) -> bool:
 class Losses:
     """The result of the user's function `losses`. It freezes every module that is not part of a critic.
 
-    Gradient checkpointing repeats parts of a loss during the trainer's backward pass, which must not train a critic. So
-    the critics are frozen except in `critic_loss`, whose backward pass runs at once. The trainer gets aliases of their
-    parameters, which share the memory and always require gradients.
+    Gradient checkpointing repeats parts of a loss during the model's backward pass, which must not train a critic. So
+    the critics are paused, that is frozen, from the first loss until the first `critic_loss`, which follows that pass.
     """
 
     def __init__(self, losses: Mapping[str, Loss]) -> None:
@@ -153,25 +140,29 @@ class Losses:
             else:
                 raise TypeError(f"loss '{name}' must be a function, a module or a Critic, not {type(loss).__name__}")
 
-        named = (item for name, critic in self._critics.items() for item in critic.named_parameters(name))
-        self._trained = _distinct((name, parameter) for name, parameter in named if parameter.requires_grad)
-        self._aliases: dict[str, Tensor] = {}
+        self._trained = {name: tensor for name, tensor in self._critic_parameters().items() if tensor.requires_grad}
+        self._untrained: dict[str, Tensor] = {}
+        self._paused: list[Tensor] = []
         self._buffer_layout = {name: (buffer.shape, buffer.dtype) for name, buffer in self._saved_buffers().items()}
         trained = set(self._trained.values())
         parts = {
             path: part for name, critic in self._critics.items() for path, part in critic.named_modules(prefix=name)
         }
-        frozen_networks = (f"{path}." for path, part in parts.items() if _is_frozen_network(part, trained))
-        self._frozen_prefixes = (*frozen_networks, *(f"{name}." for name in self._modules if name not in self._critics))
+        self._frozen_prefixes = tuple(f"{path}." for path, part in parts.items() if _is_frozen_network(part, trained))
 
         # A frozen loss may contain a critic's network, as for feature matching.
-        modes = {part: part.training for part in parts.values()}
+        modes = {part: part.training for part in parts.values() if hasattr(part, "training")}  # not after jit.freeze
         for name, module in self._modules.items():
             if name not in self._critics:
                 module.eval()
             module.requires_grad_(False).zero_grad()
         for part, mode in modes.items():
             part.training = mode
+        for parameter in trained:
+            parameter.requires_grad_(True)
+
+    def _critic_parameters(self) -> dict[str, Tensor]:
+        return _distinct(item for name, critic in self._critics.items() for item in critic.named_parameters(name))
 
     def move_to(self, device: torch.device) -> None:
         """Moves all modules."""
@@ -179,28 +170,70 @@ class Losses:
         torch.empty(0, device=device)
         for module in self._modules.values():
             module.to(device)
-            # The trainer copies values into these tensors, which an expanded one, such as a filter kernel, cannot take.
+            # The trainer copies the bytes of these tensors, which fails for an expanded or conjugated view.
             for tensor in (*module.parameters(), *module.buffers()):
-                if tensor.layout == torch.strided and 0 in tensor.stride():
-                    tensor.data = tensor.data.contiguous()
+                if tensor.layout == torch.strided and (0 in tensor.stride() or tensor.is_conj()):
+                    tensor.data = tensor.data.resolve_conj().contiguous()
         # Moving a module can replace its parameters.
-        parameters = {k: v for name, critic in self._critics.items() for k, v in critic.named_parameters(name)}
-        self._trained = {name: parameters[name] for name in self._trained}
-        self._aliases = {name: parameter.detach().requires_grad_() for name, parameter in self._trained.items()}
+        self._untrained = self._critic_parameters()
+        self._trained = {name: self._untrained.pop(name) for name in self._trained}
 
-    def unfreeze_critics(self, unfreeze: bool = True) -> None:
-        """Sets whether the critics' trained parameters require gradients. Call it at the end of the run."""
+    def _pause_critics(self) -> None:
+        self.warn_of_unfreezing()
         for parameter in self._trained.values():
-            parameter.requires_grad_(unfreeze)
+            parameter.requires_grad_(False)
 
-    def follow_parameters(self) -> None:
-        """Points the aliases to their parameters again, since the user's code may have assigned to `data`."""
-        for name, parameter in self._trained.items():
-            self._aliases[name].data = parameter.data
+    def resume_critics(self) -> None:
+        """Gives the critics' trained parameters the `requires_grad` that they had before the pause."""
+        while self._paused:
+            self._paused.pop().requires_grad_(True)
 
-    def trained(self) -> dict[str, Tensor]:
-        """The aliases of the critics' trained parameters. Call `move_to` first."""
-        return self._aliases
+    def _freeze_untrained(self) -> str:
+        """Freezes the critics' parameters that the optimizer lacks. Returns a complaint if any was unfrozen."""
+        unfrozen = [name for name, parameter in self._untrained.items() if parameter.requires_grad]
+        for name in unfrozen:
+            self._untrained[name].requires_grad_(False)
+        if not unfrozen:
+            return ""
+        return (
+            f"parameter '{unfrozen[0]}' was frozen when losses returned, so unfreezing it does not train it. To train "
+            "it from a later step, leave it unfrozen, and list it in optimizer.groups with from_step"
+        )
+
+    def warn_of_unfreezing(self) -> None:
+        """Call it after a loss, which may unfreeze its whole critic without meaning to train a frozen backbone."""
+        if problem := self._freeze_untrained():
+            warnings.warn(problem, stacklevel=1)
+
+    def refuse_unfreezing(self) -> None:
+        """Raises ValueError if a critic's parameter that the optimizer lacks has been unfrozen."""
+        if problem := self._freeze_untrained():
+            raise ValueError(problem)
+
+    def tensors(self, term: Term, kind: str) -> dict[str, Tensor]:
+        """The result of the method `kind` of the trainer's `ModuleTerm`. Call `move_to` first.
+
+        Several losses may share a network. So the first `critic_loss` stands for the trained parameters and the buffers
+        of all critics, and the first term for all other tensors.
+        """
+        of_critics = tuple(f"{name}." for name in self._critics)
+        if term is self.terms[0]:
+            if kind == "frozen_buffers":
+                return {name: buffer for name, buffer in self._buffers().items() if not name.startswith(of_critics)}
+            if kind == "frozen_parameters":
+                return self._frozen_parameters()
+            if kind == "frozen":
+                return self._frozen()
+        elif term is next((other for other in self.terms if other.trains_critic), None):
+            if kind == "trained":
+                return self._trained
+            if kind in ("buffers", "frozen_buffers"):
+                return {
+                    name: buffer
+                    for name, buffer in self._buffers().items()
+                    if name.startswith(of_critics) and name.startswith(self._frozen_prefixes) == (kind != "buffers")
+                }
+        return {}
 
     def _saved_buffers(self) -> dict[str, Tensor]:
         modules = self._critics | self._modules  # A buffer that a frozen loss shares has the critic's name.
@@ -213,8 +246,7 @@ class Losses:
         named = (item for name, module in modules.items() for item in module.named_buffers(name))
         return _distinct((name, buffer) for name, buffer in named if name in saved and buffer.layout == torch.strided)
 
-    def buffers(self, *, frozen: bool) -> dict[str, Tensor]:
-        """The persistent buffers of either the frozen losses and the critics' frozen networks, or of the rest."""
+    def _buffers(self) -> dict[str, Tensor]:
         buffers = self._saved_buffers()
         layout = {name: (buffer.shape, buffer.dtype) for name, buffer in buffers.items()}
         if changed := layout.items() ^ self._buffer_layout.items():
@@ -222,10 +254,14 @@ class Losses:
                 f"buffer '{min(name for name, _ in changed)}' must keep its shape and dtype during training, because "
                 "it is saved; register a cache with persistent=False"
             )
-        return {name: buffer for name, buffer in buffers.items() if name.startswith(self._frozen_prefixes) == frozen}
+        return buffers
 
-    def frozen(self) -> dict[str, Tensor]:
-        """All other parameters and buffers of the modules."""
+    def _frozen_parameters(self) -> dict[str, Tensor]:
+        named = (item for name, module in self._modules.items() for item in module.named_parameters(name))
+        return _distinct((item for item in named if item[1].layout == torch.strided), without=self._trained.values())
+
+    def _frozen(self) -> dict[str, Tensor]:
+        """The modules' tensors that are neither trained parameters nor persistent buffers."""
         named: list[tuple[str, Tensor]] = []
         for name, module in self._modules.items():
             named += [*module.named_parameters(name), *module.named_buffers(name)]
@@ -237,8 +273,7 @@ class Losses:
         def total(attribute: str, default: int = 0) -> int:
             return sum(int(getattr(loss, attribute, default)) for loss in self._losses.values())
 
-        # The trained parameters stand for `_critic_value`'s copy of their gradients.
-        held = self.frozen() | self._saved_buffers() | self._trained
+        held = self._frozen() | self._saved_buffers()
         return {
             "trained_parameters": sum(parameter.numel() for parameter in self._trained.values()),
             "frozen_bytes": sum(tensor.nbytes for tensor in held.values()),
@@ -252,22 +287,13 @@ class Losses:
         """Returns the value of one term, or None if this step skips it."""
         if term is self.terms[0]:
             seed_generators()
+            self._paused += [parameter for parameter in self._trained.values() if parameter.requires_grad]
+            self._pause_critics()
+        if term.trains_critic:
+            self.resume_critics()
+            return _call(term, _detached(inputs))
         if term.skips_critic_steps and not inputs.updates_model:
             return None
-        try:
-            return self._critic_value(term, inputs) if term.trains_critic else _call(term, inputs)
-        finally:
-            self.unfreeze_critics(False)  # after any loss, since one may freeze and unfreeze a critic itself
-
-    def _critic_value(self, term: Term, inputs: LossInputs) -> Tensor:
-        self.unfreeze_critics()
-        value = _call(term, _detached(inputs))
-        if value.requires_grad and value.dim() == 0:  # The trainer refuses other shapes.
-            value.backward()  # type: ignore[no-untyped-call]
-        self.follow_parameters()
-        gradients: dict[Tensor, Tensor] = {}
-        for name, parameter in self._trained.items():
-            if parameter.grad is not None:
-                gradients[self._aliases[name]], parameter.grad = parameter.grad, None
-        linked: Tensor = _WithGradients.apply(value.detach(), list(gradients.values()), *gradients)  # type: ignore[no-untyped-call]
-        return linked
+        value = _call(term, inputs)
+        self._pause_critics()  # again, since the loss may freeze and unfreeze a critic itself
+        return value

@@ -6,6 +6,7 @@ import functools
 import hashlib
 import inspect
 import json
+import os
 import tokenize
 from collections.abc import Callable, Iterator
 from types import CodeType, FunctionType
@@ -28,11 +29,20 @@ def _outer_variables(function: FunctionType) -> dict[str, object]:
     return values
 
 
+def _is_constant(value: object) -> bool:
+    if isinstance(value, tuple):
+        return all(map(_is_constant, value))
+    if isinstance(value, str):
+        return not os.path.isabs(value)  # Such a path changes when a folder is moved.
+    return isinstance(value, int | float)
+
+
 def source_hash(function: Callable[..., object]) -> str:
     """Hashes the source of a function, or of a callable object's class. Returns "" if Python cannot supply it.
 
-    A function's constants count as part of its source: the numbers and strings that it reads from outer variables,
-    such as `SIGMA = 0.1`, or that `functools.partial` gives it.
+    A function's constants count as part of its source: the numbers, strings and tuples of them that it reads from
+    outer variables, such as `SIGMA = 0.1`, or that are its default arguments or come from `functools.partial`. Absolute
+    paths are left out.
     """
     values: dict[str, object] = {}
     if isinstance(function, functools.partial):
@@ -44,6 +54,7 @@ def source_hash(function: Callable[..., object]) -> str:
     except (OSError, TypeError, SyntaxError, tokenize.TokenError):
         return ""
     if isinstance(function, FunctionType):
-        values |= _outer_variables(function)
-    constants = {name: value for name, value in values.items() if isinstance(value, int | float | str)}
+        defaults = *enumerate(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).items()
+        values |= _outer_variables(function) | {f"default {key}": value for key, value in defaults}
+    constants = {name: value for name, value in values.items() if _is_constant(value)}
     return hashlib.sha256(json.dumps([source, constants], sort_keys=True).encode()).hexdigest()

@@ -30,7 +30,8 @@ class StepInfo:
         rank: The rank of this process.
         values: The step's values in `log.csv`, the same on all ranks: "loss", "loss/NAME", "rate" and others. Every
             `train.validate_every` steps and at the last one, they include the scores "validation/METRIC" and
-            "evaluation/SET/METRIC". A step of the critics alone has no "loss".
+            "evaluation/SET/METRIC". A step of the critics alone has no "loss". If a signal interrupts the scoring,
+            `on_step` is called when the run is resumed.
         stop: Set it to True, on any rank, to end the run after this step. The run then validates, saves a checkpoint
             and writes the model. If it is resumed later, it continues to `train.steps`.
     """
@@ -80,7 +81,7 @@ def _running(losses: MakeLosses | None, on_step: OnStep | None) -> Iterator[tupl
         yield losses is not None, on_step is not None
     finally:
         if hasattr(_RUN, "losses"):
-            _RUN.losses.unfreeze_critics()
+            _RUN.losses.resume_critics()
         vars(_RUN).clear()  # frees the losses' networks
         _RUNNING.release()
 
@@ -98,12 +99,9 @@ def _move_losses(device: torch.device) -> None:
     _RUN.losses.move_to(device)
 
 
-@callback("loss_tensors(str kind) -> Dict(str, Tensor)")
-def _loss_tensors(kind: str) -> dict[str, Tensor]:
-    losses = _RUN.losses
-    if kind in ("buffers", "frozen_buffers"):
-        return losses.buffers(frozen=kind == "frozen_buffers")
-    return losses.trained() if kind == "trained" else losses.frozen()
+@callback("loss_tensors(int term, str kind) -> Dict(str, Tensor)")
+def _loss_tensors(term: int, kind: str) -> dict[str, Tensor]:
+    return _RUN.losses.tensors(_RUN.losses.terms[term], kind)
 
 
 @callback("compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model) -> Tensor?")
@@ -123,9 +121,10 @@ def _unread_settings() -> str:
 @callback("on_step(int step, int rank, Dict(str, float) values) -> bool")
 def _on_step(step: int, rank: int, values: dict[str, float]) -> bool:
     info = StepInfo(step, rank, values)
+    losses = getattr(_RUN, "losses", None) or Losses({})
+    losses.warn_of_unfreezing()
     _RUN.on_step(info)
-    if hasattr(_RUN, "losses"):
-        _RUN.losses.follow_parameters()
+    losses.refuse_unfreezing()
     return bool(info.stop)
 
 

@@ -19,6 +19,7 @@
 #include "nn/recompute.h"
 #include "oasis/core/error.h"
 #include "train/lpips_sampling.h"
+#include "train/module_term.h"
 
 namespace oasis::train {
 namespace {
@@ -142,10 +143,10 @@ void add_adversarial_values(std::vector<LossValue>& values, const LossConfig& co
   values.push_back({.name = "discriminator", .value = own, .auxiliary = true});
 }
 
-void check_loss_value(const LossValue& part, std::set<std::string>& earlier_names) {
+void check_loss_value(const LossValue& part, bool is_repeated) {
   const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
   if (part.name.empty() || !std::ranges::all_of(part.name, is_plain) || part.name == "gain_db" ||
-      !earlier_names.insert(part.name).second) {
+      is_repeated) {
     throw Error(
         ExitCode::usage,
         fmt::format("loss term '{}': its name must be unique, and consist of letters, digits "
@@ -252,7 +253,8 @@ std::vector<LossValue> TrainingLoss::builtin_values(const LossInputs& in,
     const at::Tensor video = shifted_crops(in.video, in.shifts, config_.shift);
     const at::Tensor hq = shifted_crops(in.hq, in.shifts, config_.shift);
     if (of_model && lpips_) {
-      values.push_back({"lpips", perceptual_value(*lpips_, video, hq, batch), config_.lpips_weight});
+      values.push_back(
+          {"lpips", perceptual_value(*lpips_, video, hq, batch), config_.lpips_weight});
     }
     if (of_model && dists_) {
       values.push_back({"dists", perceptual_value(*dists_, video, hq, batch), config_.dists});
@@ -265,16 +267,23 @@ std::vector<LossValue> TrainingLoss::builtin_values(const LossInputs& in,
   return values;
 }
 
+std::vector<LossValue> TrainingLoss::recorded_values(const LossTerm& term, const LossInputs& in,
+                                                     std::vector<LossValue>* custom) const {
+  std::vector<LossValue> values = custom_values(term, in);
+  for (const LossValue& value : values) {
+    custom_names_.insert(value.name);
+    if (custom != nullptr) custom->push_back(value);
+  }
+  return values;
+}
+
 std::vector<LossValue> TrainingLoss::all_values(const LossInputs& in, const MicroBatch& batch,
                                                 const LossTerms& more,
                                                 std::vector<LossValue>* custom) const {
   std::vector<LossValue> values = builtin_values(in, batch);
   for (const auto& term : custom_) {
-    for (const LossValue& value : custom_values(*term, in)) {
-      custom_names_.insert(value.name);
-      values.push_back(value);
-      if (custom != nullptr) custom->push_back(value);
-    }
+    if (follows_backward(*term)) continue;
+    std::ranges::move(recorded_values(*term, in, custom), std::back_inserter(values));
   }
   if (!batch.updates_model) return values;
   for (const auto& term : more) std::ranges::move(term->forward(in), std::back_inserter(values));
@@ -293,12 +302,28 @@ AdamW::Parameters TrainingLoss::trained() const {
 std::pair<at::Tensor, LossParts> TrainingLoss::forward(const StepPrediction& pass,
                                                        const MicroBatch& batch,
                                                        std::vector<LossValue>* custom) const {
+  const auto values_of = [&](const LossInputs& in) {
+    return all_values(in, batch, pass.terms, custom);
+  };
+  LossParts parts;
+  const at::Tensor total = sum_over_targets(values_of, pass, batch, parts);
+  return {total, parts};
+}
+
+at::Tensor TrainingLoss::forward_of(const LossTerm& term, const StepPrediction& pass,
+                                    const MicroBatch& batch, LossParts& parts,
+                                    std::vector<LossValue>* custom) const {
+  const auto values_of = [&](const LossInputs& in) { return recorded_values(term, in, custom); };
+  return sum_over_targets(values_of, pass, batch, parts);
+}
+
+at::Tensor TrainingLoss::sum_over_targets(const ValuesOf& values_of, const StepPrediction& pass,
+                                          const MicroBatch& batch, LossParts& parts) const {
   const auto& [latent, video] = pass.output;
   const at::Tensor& predicted = video.defined() ? video : latent;
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
   const at::Tensor zero = at::zeros({}, predicted.options().dtype(wide));
   at::Tensor total = zero;
-  LossParts parts;
   for (const LossTarget& target : pass.targets) {
     const LossInputs inputs{.video = video.defined() ? video.to(wide) : video,
                             .hq = target.frames,
@@ -311,16 +336,16 @@ std::pair<at::Tensor, LossParts> TrainingLoss::forward(const StepPrediction& pas
                             .velocity = velocity_,
                             .updates_model = batch.updates_model};
     at::Tensor sum = zero;
-    std::set<std::string> names;
-    for (const LossValue& part : all_values(inputs, batch, pass.terms, custom)) {
-      check_loss_value(part, names);
+    for (const LossValue& part : values_of(inputs)) {
+      const std::string name = target.prefix + part.name;
+      check_loss_value(part, std::ranges::count(parts, name, &LossParts::value_type::first) > 0);
       const at::Tensor weighted = part.weight * part.value;
       sum = sum + (part.auxiliary ? weighted - weighted.detach() : weighted);
-      parts.emplace_back(target.prefix + part.name, part.value.detach());
+      parts.emplace_back(name, part.value.detach());
     }
     total = total + target.weight * sum;
   }
-  return {total, parts};
+  return total;
 }
 
 }  // namespace oasis::train

@@ -2,6 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -50,11 +51,21 @@ class TrainingLoss {
   AdamW::Parameters trained() const;
 
   /// Returns the scalar to differentiate, which is the weighted sum over the targets, and its
-  /// parts. The values of the custom terms, with their graphs, are appended to `custom`.
+  /// parts. The values of the custom terms, with their graphs, are appended to `custom`. It leaves
+  /// out the terms that follow the backward pass (`ModuleTerm::follows_backward`).
   std::pair<at::Tensor, LossParts> forward(const StepPrediction& pass, const MicroBatch& batch = {},
                                            std::vector<LossValue>* custom = nullptr) const;
+  /// The same for one `term` that follows the backward pass. Its parts are appended to `parts`.
+  at::Tensor forward_of(const LossTerm& term, const StepPrediction& pass, const MicroBatch& batch,
+                        LossParts& parts, std::vector<LossValue>* custom) const;
 
  private:
+  using ValuesOf = std::function<std::vector<LossValue>(const LossInputs&)>;
+
+  at::Tensor sum_over_targets(const ValuesOf& values_of, const StepPrediction& pass,
+                              const MicroBatch& batch, LossParts& parts) const;
+  std::vector<LossValue> recorded_values(const LossTerm& term, const LossInputs& in,
+                                         std::vector<LossValue>* custom) const;
   std::vector<LossValue> builtin_values(const LossInputs& in, const MicroBatch& batch) const;
   /// The built-in values, then the custom ones, then those of `more`.
   std::vector<LossValue> all_values(const LossInputs& in, const MicroBatch& batch,

@@ -1,5 +1,6 @@
 """Ordinary PyTorch habits in losses and critics. test_habits.py trains with each row of `HABITS`."""
 
+import copy
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -92,6 +93,35 @@ class Toggling(Gan):
         return super().critic_loss(inputs)
 
 
+class SwitchingModes(Gan):
+    def __init__(self) -> None:
+        super().__init__(Checkpointed(True, layers().append(nn.BatchNorm1d(4))))
+
+    def model_loss(self, inputs: ov.LossInputs) -> Tensor:
+        self.eval()
+        return 10 * super().model_loss(inputs)
+
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        self.train()
+        return super().critic_loss(inputs)
+
+
+class Averaged(Gan):
+    """Gives the model the features of a moving average of its body."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.average = Features(copy.deepcopy(self.body)).requires_grad_(False)
+        self.step = -1
+
+    def model_loss(self, inputs: ov.LossInputs) -> Tensor:
+        if self.step != inputs.step:  # once in a step, on any number of ranks
+            self.step = inputs.step
+            for average, parameter in zip(self.average.parameters(), self.body.parameters(), strict=True):
+                average.data.lerp_(parameter.data, 0.5)
+        return self.average.forward(inputs)
+
+
 class LateGan(Gan):
     def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
         return super().critic_loss(inputs) if inputs.step > 0 else torch.tensor(0.0)
@@ -150,6 +180,8 @@ HABITS: dict[str, Callable[[], dict[str, Any]]] = {
     "spectral_norm": with_spectral_norm,
     "r1": lambda: {"gan": R1()},
     "weight_clipping": lambda: {"gan": Clipped()},
+    "critic_that_switches_modes": lambda: {"gan": SwitchingModes()},
+    "moving_average_of_critic": lambda: {"gan": Averaged()},
     "unused_parameter": with_unused_parameter,
     "autocast": lambda: {"gan": Autocast()},
     "critic_that_freezes_itself": lambda: {"gan": Toggling()},

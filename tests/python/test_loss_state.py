@@ -13,7 +13,7 @@ from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.utils.checkpoint import checkpoint
 
 import oasis_vsr as ov
-from habits import Balanced, Checkpointed, Features, Gan, backbone, layers
+from habits import Balanced, Checkpointed, Features, Gan, Toggling, backbone, layers
 from small_run import logged, train, weights, write_test_set
 from support import read_safetensors
 from test_losses import l1
@@ -53,6 +53,68 @@ def test_a_critic_can_be_trained_again() -> None:
     before = [parameter.requires_grad for parameter in critic.parameters()]
     train("train.steps=1", losses=lambda _: {"gan": critic})
     assert [parameter.requires_grad for parameter in critic.parameters()] == before
+
+
+def test_the_file_of_the_critics_holds_all_their_buffers_and_no_others() -> None:
+    train("train.steps=1", losses=lambda _: {"balanced": Balanced(), "gan": Gan(backbone())})
+    buffers = {f"gan.body.1.{name}" for name in ("running_mean", "running_var", "num_batches_tracked")}
+    assert read_safetensors(Path("run/critic.safetensors")).keys() == {"gan.head.weight", "gan.head.bias", *buffers}
+
+
+def test_on_step_sees_and_can_freeze_the_trained_parameters() -> None:
+    critic = Gan()
+    seen: list[tuple[int, Tensor, Tensor]] = []
+
+    def freeze(_: ov.StepInfo) -> None:
+        trained = sum(parameter.requires_grad for parameter in critic.parameters())
+        seen.append((trained, critic.get_parameter("body.0.weight").clone(), critic.head.weight.clone()))
+        critic.body.requires_grad_(False)
+
+    train(losses=lambda _: {"gan": critic}, on_step=freeze)
+    (before, body, head), (after, later_body, later_head) = seen
+    assert (before, after, body.equal(later_body), head.equal(later_head)) == (8, 2, True, False)
+
+
+def test_unfreezing_is_refused_in_on_step_and_warned_of_in_a_loss() -> None:
+    critic = Gan(backbone())
+    with pytest.raises(ValueError, match=r"'gan\.body\.0\.0\.weight' was frozen.*from_step"):
+        train(losses=lambda _: {"gan": critic}, on_step=lambda _: critic.requires_grad_(True))
+    train("output=plain", losses=lambda _: {"gan": Gan(backbone())})
+    with pytest.warns(UserWarning, match="was frozen.*from_step"):
+        train(losses=lambda _: {"gan": Toggling(backbone())}, on_step=lambda _: None)
+    assert weights() == weights("plain")
+
+
+def test_a_tensor_that_only_critic_loss_uses_must_be_registered(capfd: pytest.CaptureFixture[str]) -> None:
+    hidden = torch.ones(7, requires_grad=True)
+
+    class Hiding(Gan):
+        def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+            return super().critic_loss(inputs) + hidden.sum()
+
+    train("train.steps=1", losses=lambda _: {"gan": Hiding()})
+    assert "'gan_critic' uses tensors that require gradients" in capfd.readouterr().err
+
+
+@pytest.mark.filterwarnings("ignore:.*torch.jit")
+def test_a_critic_may_hold_a_frozen_script_and_a_conjugate_view() -> None:
+    critic = Gan(torch.jit.freeze(torch.jit.script(layers().eval())))
+    critic.register_buffer("filter", torch.tensor([1j]).conj())
+    train("train.steps=1", losses=lambda _: {"gan": critic})
+    assert critic.get_buffer("filter").item() == -1j
+
+
+def test_a_run_whose_losses_were_empty_resumes_without_them() -> None:
+    train("train.steps=1", losses=lambda _: {})
+    assert train(resume=True).step == 2
+
+
+def test_a_frozen_parameter_that_on_step_changes_is_saved_even_after_an_evaluation() -> None:
+    critic, restored = Gan(backbone()), Gan(backbone())
+    bias = critic.get_parameter("body.1.bias")
+    train("train.steps=1", write_test_set(), losses=lambda _: {"gan": critic}, on_step=lambda _: bias.data.fill_(3))
+    train(losses=lambda _: {"gan": restored}, resume=True)
+    assert restored.get_parameter("body.1.bias").eq(3).all()
 
 
 def test_a_critic_that_assigns_to_data_is_still_trained() -> None:

@@ -112,7 +112,7 @@ def test_packing_is_refused_once_the_source_of_an_operator_has_changed(amount: l
     Path("pack.py").write_text(PACK)
     done = run_script("pack.py", "--set", write_pipeline("{op: grain}"), *amount)
     assert done.stdout.split() == ["1", "0", "0", "0", "2", "0", "0"], done.stderr
-    assert "source code of the operator 'grain'" in done.stderr
+    assert "code or constants of the operator 'grain'" in done.stderr
 
 
 @pytest.mark.parametrize(
@@ -122,8 +122,10 @@ def test_packing_is_refused_once_the_source_of_an_operator_has_changed(amount: l
         "def make(sigma): return lambda frames, _: [frame + sigma for frame in frames]\nop = make({0})",
         "import functools\ndef add(frames, _, sigma): return frames\nop = functools.partial(add, sigma={0})",
         "import torch\n@torch.no_grad()\ndef op(frames, _): return frames[:{0}]",
+        "SIGMA = {0}\ndef op(frames, _, sigma=SIGMA): return frames",
+        "RANGE = (0, {0})\nHERE = __import__('os').path.abspath(__file__)\ndef op(frames, _): return RANGE, HERE",
     ],
-    ids=["global", "closure", "partial", "decorated"],
+    ids=["global", "closure", "partial", "decorated", "default", "tuple_and_path"],
 )
 def test_the_source_of_an_operator_includes_only_its_own_constants(definition: str) -> None:
     hashes: list[str] = []

@@ -13,6 +13,7 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
+from habits import Gan, backbone
 from small_run import SHORT, logged, train, weights, write_pipeline, write_test_set
 from support import ROOT, run
 from test_losses import Judge, l1
@@ -116,6 +117,45 @@ def test_ctrl_c_inside_a_loss_saves_the_step(capfd: pytest.CaptureFixture[str]) 
     assert weights() == weights("whole")
 
 
+class Interrupting(Gan):
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        if not Path("interrupted").exists():
+            Path("interrupted").touch()
+            signal.raise_signal(signal.SIGINT)
+        return super().critic_loss(inputs)
+
+
+@pytest.mark.filterwarnings("ignore:nothing was trained")
+@pytest.mark.parametrize("stop", [False, True])
+def test_on_step_waits_for_the_scores_that_a_signal_has_interrupted(stop: bool) -> None:
+    settings = write_test_set(), "train.validate_every=1"
+    calls: dict[str, list[float]] = {"run": [], "whole": []}
+
+    def go(output: str) -> None:
+        torch.manual_seed(0)
+        critic = Interrupting(backbone())
+
+        def on_step(info: ov.StepInfo) -> None:
+            calls[output] += [info.step, info.values["loss"], info.values["evaluation/set/psnr_rgb"]]
+            critic.head.weight.mul_(0.5)
+            info.stop = stop
+
+        train(f"output={output}", *settings, losses=lambda _: {"gan": critic}, on_step=on_step, resume=True)
+
+    with pytest.raises(KeyboardInterrupt):
+        go("run")
+    go("run")
+    go("whole")
+    assert calls["run"] == pytest.approx(calls["whole"], rel=1e-8)
+    assert weights() == weights("whole")
+
+
+def test_an_interrupted_step_is_saved_even_if_on_step_fails() -> None:
+    with pytest.raises(ZeroDivisionError):
+        train(losses=lambda _: {"gan": Interrupting()}, on_step=lambda _: 1 / 0)
+    assert Path("run/checkpoints/step-00000001").exists()
+
+
 def test_the_settings_of_the_process_neither_change_nor_affect_the_run() -> None:
     def settings() -> list[object]:
         caught = [line for line in Path("/proc/self/status").read_text().splitlines() if line.startswith("SigCgt")]
@@ -175,18 +215,37 @@ def test_an_exception_keeps_its_type_and_traceback(functions: dict[str, Any]) ->
     assert train(resume=True).step == 2
 
 
-def test_the_cell_of_the_notebook_resumes_only_an_unfinished_run() -> None:
+@pytest.mark.filterwarnings("ignore:nothing was trained")
+def test_the_cell_of_the_notebook_resumes_only_an_unfinished_run_of_the_same_text() -> None:
     cells = {cell["id"]: cell for cell in json.loads((ROOT / "examples/oasis.ipynb").read_text())["cells"]}
     code = "".join(cells["loss"]["source"]).replace("%pip", "assert False  #")
     code = code.replace('"train.steps=20"', f"*{SHORT}, 'train.steps=2'")
-    interrupted = code.replace("resume=True", "resume=True, on_step=lambda _: signal.raise_signal(signal.SIGINT)")
+    code = code.replace("ov.train(", "result = ov.train(").replace("resume=True", "resume=True, on_step=on_step")
+
+    def run_cell(text: str, on_step: object = None) -> str:
+        variables: dict[str, Any] = {"In": [text], "on_step": on_step}
+        exec(text, variables)
+        return str(variables["result"].model.parent)
+
     with pytest.raises(KeyboardInterrupt):
-        exec(interrupted, {"signal": signal})
-    exec(code, {})
-    exec(code.replace("0.5 *", "1.0 *"), {})
-    first, edited = (logged("loss/spectrum", folder) for folder in sorted(map(str, Path("runs").iterdir())))
-    assert list(first) == [1, 2]
-    assert edited[1] == pytest.approx(2 * first[1], rel=1e-4)
+        run_cell(code, lambda _: signal.raise_signal(signal.SIGINT))
+    (interrupted,) = map(str, Path("runs").iterdir())
+    edited = run_cell(code.replace("0.5 *", "1.0 *"))
+    assert run_cell(code) == interrupted
+    assert run_cell(code) not in (interrupted, edited)
+    assert logged("loss/spectrum", edited)[1] == pytest.approx(2 * logged("loss/spectrum", interrupted)[1], rel=1e-4)
+
+
+@pytest.mark.parametrize("name", ["gan--model-b", "x--resume", "runs/--out", "--model-b", "--model/a"])
+def test_a_message_keeps_a_path_that_looks_like_an_option(name: str) -> None:
+    with pytest.raises((ValueError, RuntimeError)) as raised:
+        train(f"data.train={name}")
+    assert name in str(raised.value)
+
+
+def test_advice_of_several_overrides_is_a_sentence() -> None:
+    with pytest.raises((ValueError, RuntimeError), match=r"fit with the override data\.frames=5 and the override"):
+        train("data.frames=33", "data.width=1024", "data.height=1024")
 
 
 def test_a_second_run_at_the_same_time_is_refused() -> None:

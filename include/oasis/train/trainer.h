@@ -34,6 +34,7 @@ struct StepInfo {
   /// The step's values in `log.csv`, the same on all ranks: "loss", "loss/NAME", "rate" and others.
   /// Every `train.validate_every` steps and at the last one, they include the scores
   /// "validation/METRIC" and "evaluation/SET/METRIC". A step of the critic alone has no "loss".
+  /// If a signal interrupts the scoring, the callback is called when the run is resumed.
   const std::map<std::string, double>& values;
   /// The model after this step's update. The next step overwrites any changes that the callback
   /// makes to its weights.

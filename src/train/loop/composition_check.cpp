@@ -31,9 +31,7 @@ void CompositionCheck::resume_from(const RunComposition& saved, const std::strin
   // A program may supply `losses` that return no terms, as for the baseline of an ablation.
   const bool had_values = std::ranges::any_of(
       saved.loss_values, [](const auto& names) { return !names.second.empty(); });
-  const bool lacks_extension =
-      saved.extensions.contains("losses") && !current_.extensions.contains("losses");
-  if (takes_steps && !has_terms_ && (had_values || lacks_extension)) {
+  if (takes_steps && !has_terms_ && had_values) {
     throw Error(ExitCode::usage,
                 fmt::format("{}: the run was trained with custom losses, and now has none. Resume "
                             "with the program and losses that began it; to train without them, "

@@ -13,6 +13,7 @@
 #include "train/kinds/run_kind.h"
 #include "train/loop/buffer_snapshot.h"
 #include "train/loop/unregistered_tensors.h"
+#include "train/module_term.h"
 #include "train/sample_draws.h"
 
 namespace oasis::train {
@@ -79,7 +80,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
   loss_.set_recompute((plan ? plan->recompute : config.recompute) == Recompute::all);
 }
 
-AdamW::Parameters Objective::parameters() const {
+AdamW::Parameters Objective::find_parameters() const {
   AdamW::Parameters all = model().trained();
   for (const auto& parameter : loss_.trained()) {
     if (!config_.adapter.empty() && parameter.first.starts_with("adapter.")) {
@@ -129,14 +130,26 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
   const MicroBatch batch = make_batch(samples, step);
   const StepPrediction pass = predict(batch);
   std::vector<LossValue> custom;
-  const auto [total, terms] = loss_.forward(pass, batch, &custom);  // the paper's eq. 11
-  if (term_check_ && batch.updates_model) {
-    term_check_->add(custom, pass.output, model(), parameters());
-  }
+  bool has_gradient = false;
+  const auto backpropagate = [&](const at::Tensor& loss) {
+    if (term_check_ && batch.updates_model) {
+      term_check_->add(custom, pass.output, model(), parameters());
+    }
+    custom.clear();
+    if (!loss.requires_grad()) return;
+    (loss * fraction).backward();
+    has_gradient = true;
+  };
+  auto [total, terms] = loss_.forward(pass, batch, &custom);  // the paper's eq. 11
   result_check_.set_sample(batch.lq);
-  if (total.requires_grad()) {
-    (total * fraction).backward();
-  } else if (batch.updates_model) {
+  backpropagate(total);
+  for (const auto& term : loss_.custom_terms()) {
+    if (!follows_backward(*term)) continue;
+    const at::Tensor own = loss_.forward_of(*term, pass, batch, terms, &custom);
+    backpropagate(own);
+    total = total.detach() + own.detach();
+  }
+  if (!has_gradient && batch.updates_model) {
     throw Error("no term of the loss depends on a trained parameter");
   }
 

@@ -37,7 +37,7 @@ class Objective {
     return trained_.start.empty() ? model().unrounded() : std::move(trained_.start);
   }
   /// The trained parameters: the model's, then those of the losses.
-  AdamW::Parameters parameters() const;
+  const AdamW::Parameters& parameters() const { return parameters_; }
   const LossTerms& custom_terms() const { return loss_.custom_terms(); }
   /// Gives the custom losses of every rank the weights and buffers of rank 0. All ranks must call
   /// this.
@@ -55,6 +55,7 @@ class Objective {
   void end_model_step(std::int64_t step);
 
  private:
+  AdamW::Parameters find_parameters() const;
   /// Stacks `samples` into a micro-batch on the device. If a user's losses or adapter may draw
   /// from the default random generator, also seeds that generator from the first sample.
   MicroBatch make_batch(const std::vector<data::TrainingSample>& samples, std::int64_t step) const;
@@ -72,6 +73,7 @@ class Objective {
   TrainingLoss loss_;
   ResultCheck result_check_;
   ModelInTraining trained_;
+  AdamW::Parameters parameters_ = find_parameters();
 };
 
 }  // namespace oasis::train

@@ -101,7 +101,7 @@ checkpoint::StateDict TrainStep::shard() const {
   for (const auto& [name, buffer] : model().stored_buffers()) {
     state[kBufferPrefix + name] = buffer.detach().contiguous();
   }
-  for (const auto& [name, buffer] : loss_buffers()) {
+  for (const auto& [name, buffer] : loss_buffers_.to_save()) {
     state[kLossBufferPrefix + name] = buffer.contiguous();
   }
   return state;

@@ -40,8 +40,7 @@ class TrainStep {
   c10::Device device() const { return device_; }
   AdamW& optimizer() { return optimizer_; }
   CompositionCheck& composition() { return composition_; }
-  /// The losses' buffers that are to be saved.
-  nn::NamedTensors loss_buffers() const { return loss_buffers_.to_save(); }
+  const LossBuffers& loss_buffers() const { return loss_buffers_; }
   /// A copy of the buffers that a step can change; undefined if there are none.
   at::Tensor buffer_bytes() const;
   ResultCheck& result_check() { return objective_.result_check(); }

@@ -30,9 +30,11 @@ double logged_loss(const TrainConfig& config, std::int64_t step) {
 
 TrainingResult Trainer::Loop::run() try {
   begin();
+  const bool missed_callback = on_step_ && state_.step > 0 && lacks_scores();
   TrainingResult result{state_.step, state_.skipped, run_missed_validation()};
+  const bool stops = missed_callback && !lacks_scores() && missed_callback_stops();
   std::optional<double> last_loss;
-  for (bool last = state_.step >= config_.steps; !last && result.signal == 0;) {
+  for (bool last = stops || state_.step >= config_.steps; !last && result.signal == 0;) {
     const StepResult outcome = take_step();
     const std::int64_t step = state_.step;
     reporter_.add_step(step, outcome);
@@ -56,7 +58,10 @@ TrainingResult Trainer::Loop::run() try {
     if (last) await_finite_gradient();
     const bool is_scored = validator_.is_due(step);
     if (is_scored) score();
-    if (callback_stops(outcome.row) && !last) {
+    if (signal != 0) save_if_due();  // The callback may fail.
+    // If a signal has cut the scores short, the resumed run calls the callback.
+    const bool defers_callback = on_step_ && signal != 0 && lacks_scores();
+    if (!defers_callback && callback_stops(outcome.row) && !last) {
       last = true;
       await_finite_gradient();
       if (!is_scored) score();
@@ -159,6 +164,26 @@ int Trainer::Loop::evaluate() {
   return signal;
 }
 
+bool Trainer::Loop::lacks_scores() const {
+  const std::int64_t step = state_.step;
+  return validator_.is_due(step) &&
+         (validator_.is_missing(step) || validator_.lacks_evaluation(step));
+}
+
+bool Trainer::Loop::missed_callback_stops() {
+  LogRow row;
+  if (comm_->rank() == 0) {
+    for (const auto& [name, curve] : read_curves(config_.output)) {
+      for (const auto& [step, value] : curve) {
+        if (step == state_.step) row[name] = value;
+      }
+    }
+  }
+  const bool stops = callback_stops(broadcast_row(row, *comm_));
+  if (has_unsaved_steps_) save(/*is_last=*/stops || state_.step >= config_.steps);
+  return stops;
+}
+
 void Trainer::Loop::record_scores() {
   reporter_.flush();
   const CheckpointFolder folder(config_.output);
@@ -192,14 +217,16 @@ bool Trainer::Loop::callback_stops(LogRow row) {
     return std::ranges::count(comm_->all_gather(holds ? 1 : 0), 1) > 0;
   };
   const at::Tensor saved_buffers = has_unsaved_steps_ ? at::Tensor() : training_.buffer_bytes();
+  const LossBuffers& of_losses = training_.loss_buffers();
+  const auto saved_hashes = has_unsaved_steps_ ? LossBuffers::Hashes() : of_losses.frozen_hashes();
   StepInfo info{state_.step, comm_->rank(), row, training_.model()};
   const at::NoGradGuard no_grad;
   on_step_(info);
   const at::Tensor has_changed_critic = training_.optimizer().adopt_critic_changes();
-  // A checkpoint that was saved before an evaluation lacks the callback's changes.
+  // A checkpoint that was saved before the callback lacks its changes.
   if (!has_unsaved_steps_) {
     has_unsaved_steps_ =
-        on_any_rank(has_changed_critic.item<bool>() ||
+        on_any_rank(has_changed_critic.item<bool>() || saved_hashes != of_losses.frozen_hashes() ||
                     (saved_buffers.defined() && !saved_buffers.equal(training_.buffer_bytes())));
   }
   return on_any_rank(info.stop);

@@ -38,6 +38,11 @@ class Trainer::Loop {
   /// Evaluates the test sets that have no score for the current step. Returns the number of a
   /// signal that arrived meanwhile, or 0.
   int evaluate();
+  /// Whether a validation or evaluation is due at the current step, and has not finished.
+  bool lacks_scores() const;
+  /// Runs the callback of the resumed step, which had to wait for that step's scores. Returns
+  /// whether it asked to stop.
+  bool missed_callback_stops();
   /// Adds the latest scores to this step's checkpoint, if it has one.
   void record_scores();
   StepResult take_step();

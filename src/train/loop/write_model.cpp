@@ -52,7 +52,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     ema.insert(ema_of_losses.extract(parameter.first));
   }
   if (!of_losses.empty()) {
-    for (const auto& buffer : training.loss_buffers()) of_losses.insert(buffer);
+    for (const auto& buffer : training.loss_buffers().of_critics()) of_losses.insert(buffer);
   }
   const auto write = [&] {
     if (comm.rank() != 0) return;

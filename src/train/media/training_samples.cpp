@@ -206,7 +206,7 @@ data::PackSettings operator_settings(const std::filesystem::path& folder,
   const auto pipeline = make_pipeline(config);
   if (!pipeline) return settings;
   for (const auto& [name, hash] : degrade::source_hashes(pipeline->options())) {
-    const std::string key = fmt::format("source code of the operator '{}'", name);
+    const std::string key = fmt::format("code or constants of the operator '{}'", name);
     const std::string recorded = data::recorded_setting(folder, key).value_or(hash);
     if (!recorded.empty()) settings[key] = hash.empty() ? recorded : hash;
   }

@@ -164,7 +164,7 @@ class EvaluationSet {
     if (!has_lq) operators_.clear();
     for (const auto& [name, hash] : degrade::source_hashes(pipeline_->options())) {
       if (hash.empty() || operators_.try_emplace(name, hash).first->second == hash) continue;
-      refuse(fmt::format("the source code of the operator '{}' has changed since", name));
+      refuse(fmt::format("the code or constants of the operator '{}' have changed since", name));
     }
   }
 

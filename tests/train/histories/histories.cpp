@@ -7,8 +7,10 @@
 #include <gtest/gtest.h>
 
 #include <csignal>
+#include <functional>
 #include <random>
 #include <set>
+#include <utility>
 
 #include "core/interrupt.h"
 #include "core/interrupt_scope.h"
@@ -48,6 +50,21 @@ struct Validated {
 
   double score(bool use_ssim) const { return use_ssim ? ssim : psnr; }
   double gain() const { return psnr - 28 - 0.25 * clips; }
+};
+
+/// Calls a function in each forward pass.
+class WatchedModel final : public LabelledModel {
+ public:
+  WatchedModel(const std::size_t& label, std::function<void()> watch)
+      : LabelledModel(label), watch_(std::move(watch)) {}
+
+  Output forward(const at::Tensor& lq, const at::Tensor& condition) override {
+    watch_();
+    return LabelledModel::forward(lq, condition);
+  }
+
+ private:
+  std::function<void()> watch_;
 };
 
 class History {
@@ -134,11 +151,15 @@ class History {
     const std::size_t first_label = validated_.size();
     const DiskNeed announced = disk_need(config_, /*checkpoint=*/3);  // A model then has size 1.
 
+    // A step that a signal stops is saved before its `on_step`, which may wait for the next launch.
+    const auto hook = [this] {
+      if (fate_ == kStopped && pending_signal() != 0) after_step(fatal_step_);
+    };
     Trainer trainer(config_,
                     std::make_shared<BreakingSamples>(fate_ == kDiverges ? fatal_step_ : -1),
                     c10::kCPU, std::make_shared<Comm>(),
                     [this](TrainableModel&, std::int64_t step) { return validate(step); },
-                    {.model = [this](auto...) { return std::make_unique<LabelledModel>(label_); },
+                    {.model = [&](auto...) { return std::make_unique<WatchedModel>(label_, hook); },
                      .on_step = [this](StepInfo& info) { after_step(info.step); }});
     const InterruptScope forgets_the_signal;
     ImitatedFileSystem disk;
