@@ -71,10 +71,8 @@ Pretraining read_pretraining(const ConfigNode& root) {
   return part;
 }
 
-NetworkConfig read_network(const ConfigNode& root, ModelRecipe& recipe) {
-  const ConfigNode node = root.child("network");
-  // A start model has its own sizes.
-  const Effect effect = root.has("start") ? Effect::unused : Effect::model;
+NetworkConfig read_network(const ConfigNode& node, bool has_start, ModelRecipe& recipe) {
+  const Effect effect = has_start ? Effect::unused : Effect::model;  // It has its own sizes.
   NetworkConfig network;
   read(node, "scale", recipe.scale, 1, 4, effect);
   read(node, "channels", network.channels, 1, 1024, effect);

@@ -119,7 +119,7 @@ void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& 
 void read_stage_and_seed(const config::ConfigNode& root, ModelRecipe& recipe);
 Pretraining read_pretraining(const config::ConfigNode& root);
 /// Reads the `network` section (the per-frame CNN), and stores its key `scale` in `recipe`.
-NetworkConfig read_network(const config::ConfigNode& root, ModelRecipe& recipe);
+NetworkConfig read_network(const config::ConfigNode& node, bool has_start, ModelRecipe& recipe);
 
 /// Whether a value of the `head_map` setting is a keyword, such as `all_global`, rather than a
 /// file's path.

@@ -47,7 +47,9 @@ SavedRecipe read_saved_recipe(const TrainingState& state) {
   recipe.teacher = root.text("teacher", "");
   read_stage_and_seed(root, recipe);
   recipe.pretrain = read_pretraining(root);
-  if (root.has("network")) recipe.network = read_network(root, recipe);
+  if (root.has("network")) {
+    recipe.network = read_network(root.child("network"), root.has("start"), recipe);
+  }
   if (root.has("head_map")) read_oasis_recipe(root, recipe);
   double adversarial = 0;
   read_or_off(root.section("loss"), "adversarial", adversarial);

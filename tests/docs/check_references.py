@@ -30,7 +30,7 @@ def keys_read_by(source: Path, sections: set[str]) -> set[str]:
     """Returns the keys that a parser reads. Keys read within a section are named `section.key`."""
     keys = set()
     # These files read nothing but their own section, also in helper functions.
-    of_file = {"loss_section": "loss.", "optimizer_section": "optimizer."}.get(source.stem, "")
+    of_file = {f"{name}_section": f"{name}." for name in ("data", "loss", "optimizer")}.get(source.stem, "")
     prefix, end = of_file, "}"
     for line in source.read_text(encoding="utf-8").splitlines():
         section = re.search(r'^(?:\S.*|  void )\bread_(\w+)\(| node = root\.child\("(\w+)"\)', line)

@@ -232,7 +232,7 @@ TEST_F(PageInBrowser, EvaluationOnADesktop) {
        {"Evaluation of oasis-tiny", "needs vgg.pth in --weights", "sparks_welder failed",
         "31 frames, the reference has 33", "--align resize: the protocol crops", "2.11.0",
         "sha256:df73285e35b22355", "UDM10", "26.48", "DOVER does not reproduce", "DOVE, table 1",
-        "Temporal profile", "Luma spectrum", "lowest PSNR-Y", "Identical frames give 80 dB."}) {
+        "Temporal profile", "Luma spectrum", "lowest PSNR-Y", "BT.709 from 720 lines"}) {
     EXPECT_NE(visit.dom.find(text), std::string::npos) << text;
   }
 }

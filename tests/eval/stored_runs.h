@@ -62,7 +62,9 @@ class StoredRuns : public EvalTest {
       read_source(sources.emplace_back(find_source(label + "=" + (folder_ / path).string())));
       const auto typed = train::StoredRun(sources.back().run).configuration();
       if (!typed) continue;
-      for (const auto& [key, value] : typed->flattened()) sources.back().settings[key] = {value};
+      for (const auto& [key, value] : typed->flattened()) {
+        if (key != "output") sources.back().settings[key] = {value};
+      }
     }
     return compare_sources(std::move(sources), options);
   }

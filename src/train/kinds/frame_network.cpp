@@ -15,7 +15,7 @@ class FrameNetworkRun final : public RunKind {
  public:
   void read_model(const config::ConfigNode& root, TrainConfig& config) override {
     if (root.has("start")) config.stated_start = read_result_path(root, "start");
-    network_ = read_network(root, config);
+    network_ = read_network(root.child("network"), root.has("start"), config);
   }
 
   void read_rest(const config::ConfigNode& root, TrainConfig& config) override {
@@ -28,10 +28,10 @@ class FrameNetworkRun final : public RunKind {
     if (!root.has("start")) return {};
     const std::int64_t scale = config.scale;
     StartModel start = find_start(root, config, /*allows_per_frame=*/true);
-    if (!root.child("network").has("scale")) return start;
+    const config::ConfigNode node = root.child("network");
+    if (!node.has("scale")) return start;
     if (start.known && scale != start.scale) {
-      root.fail("network.scale",
-                fmt::format("scale is {}, but start is an x{} model", scale, start.scale));
+      node.fail("scale", fmt::format("scale is {}, but start is an x{} model", scale, start.scale));
     }
     config.scale = scale;
     return start;
