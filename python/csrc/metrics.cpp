@@ -65,7 +65,7 @@ class LoadedMetric : public torch::CustomClassHolder {
     // Some metrics round to 8 bits or estimate a flow, which would hide a NaN.
     bool found_nan = false;
     const auto read = [&found_nan](const at::Tensor& frame) {
-      const at::Tensor values = as_read(frame);
+      at::Tensor values = as_read(frame);
       if (!has_nan(values)) return values;
       found_nan = true;
       return values.nan_to_num();

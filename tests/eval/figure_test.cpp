@@ -61,7 +61,7 @@ TEST_F(Figure, AFolderGetsALatexLayoutForAnyName) {
       << said();
   EXPECT_THAT(read_file("f/figure.tex"), HasSubstr(R"({figure-1.png}{$\rho$=4\% \#1})"));
   EXPECT_TRUE(image("f/figure-1.png")
-                  .narrow(1, 0, 6 * 28)
+                  .narrow(1, 0, std::int64_t{6} * 28)
                   .equal(box_of("gt", 1).repeat_interleave(28, 1).repeat_interleave(28, 2)));
 }
 

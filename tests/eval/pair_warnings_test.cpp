@@ -72,7 +72,7 @@ TEST_F(PairWarnings, AChangeOfSaturationIsNotTakenForAMatrix) {
   make_clip("rgb.mkv", "-i untagged.mp4" + rgb);
   for (const std::string saturation : {"0", "0.8", "1.2"}) {
     SCOPED_TRACE(saturation);
-    const std::string drift = muted + "hue=s=" + saturation;
+    const std::string drift = fmt::format("{}hue=s={}", muted, saturation);
     pattern("drift.mp4", "96x64", 1, drift);
     make_clip("drift.mkv", "-i drift.mp4" + rgb);
     EXPECT_EQ(warnings("drift.mp4 rgb.mkv"), "");

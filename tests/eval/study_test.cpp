@@ -184,7 +184,7 @@ TEST_F(SeededRuns, AreComparedWithoutABaselineThatWasScoredOtherwise) {
 
 TEST_F(SeededRuns, CountAClipOnlyIfEverySeedHasIt) {
   std::filesystem::remove(folder_ / "b1/evaluation/B.json");
-  write_run("b1", "seed: 1", {{"A", scores({23.2})}});
+  write_run("b1", "seed: 1\nrho: 0.4\nloss: {warp: off}", {{"A", scores({23.2})}});
   const std::string text = to_text(both(), 0);
   EXPECT_THAT(text, ContainsRegex("base +24.00 ± 5.00 .*ours +23.20 ± 5.10 "));
   EXPECT_THAT(text, AllOf(HasSubstr("run 3 of ours has no clip2"),

@@ -109,7 +109,8 @@ class ConfigurationKeys : public Adapters {
 
     // Stating every value in use, defaults included, changes nothing.
     Overrides all;
-    for (const auto& [name, value] : values_of(now.settings)) all.push_back(name + "=" + value);
+    for (const auto& [name, value] : values_of(now.settings))
+      all.push_back(fmt::format("{}={}", name, value));
     EXPECT_THAT(changes(now.settings, load(all).settings), ::testing::IsEmpty());
   }
 
