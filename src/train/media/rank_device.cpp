@@ -17,8 +17,16 @@ c10::Device device_of_rank(const std::string& name, const Placement& placement) 
 TrainConfig load_config_of_rank(const std::filesystem::path& config,
                                 const std::vector<std::string>& overrides, const std::string& name,
                                 const Extensions& extensions) {
-  select_gpu(device_of_rank(name, find_placement(process_environment)));
-  return load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
+  const auto select = [&name] {
+    select_gpu(device_of_rank(name, find_placement(process_environment)));
+  };
+  // Without a user's code to run first, a mistake in the configuration is reported before a missing
+  // GPU.
+  if (extensions.configure) select();
+  TrainConfig loaded =
+      load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
+  select();
+  return loaded;
 }
 
 }  // namespace oasis::train
