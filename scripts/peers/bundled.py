@@ -6,7 +6,7 @@ import openvino
 import torch
 from torch import nn
 
-from peers.timing import compare_sides, time_oasis, torch_dtype
+from peers.timing import compare_sides, openvino_settings, time_oasis, torch_dtype
 from peers.wan import PEER
 
 FRAMES, SIDE = 9, 96
@@ -32,9 +32,8 @@ class SmallOasis(nn.Module):
 
 @torch.no_grad()
 def compare_bundled(options: argparse.Namespace) -> None:
-    dtype = torch_dtype(options)
+    dtype, settings = torch_dtype(options), openvino_settings(options)
     network, clip = SmallOasis().eval(), torch.rand(1, 3, FRAMES + 3, SIDE, SIDE)
-    settings = {"INFERENCE_NUM_THREADS": options.threads, "INFERENCE_PRECISION_HINT": options.precision.replace("fp", "f")}
     compiled = openvino.compile_model(openvino.convert_model(network, example_input=clip, input=list(clip.shape)), "CPU", settings)
     network.to(dtype)
     peers = {PEER: lambda: network(clip.to(dtype)), "OpenVINO": lambda: compiled(clip.numpy(), share_outputs=True)}

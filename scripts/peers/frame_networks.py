@@ -11,7 +11,7 @@ from spandrel.architectures.Compact import Compact
 from spandrel.architectures.ESRGAN import ESRGAN
 from spandrel.architectures.SPAN import SPAN
 
-from peers.timing import compare_frame, torch_dtype
+from peers.timing import compare_frame, openvino_settings, torch_dtype
 
 
 def weight_files(*, with_esrgan: bool) -> Iterator[tuple[str, Path]]:
@@ -41,10 +41,7 @@ def compare_spandrel(options: argparse.Namespace) -> None:
 def compare_openvino(options: argparse.Namespace) -> None:
     import openvino
 
-    core, precision = openvino.Core(), options.precision
-    if precision.upper() not in core.get_property("CPU", "OPTIMIZATION_CAPABILITIES"):
-        raise SystemExit(f"OpenVINO has no {precision} on this CPU: use --precision fp32")
-    settings = {"INFERENCE_NUM_THREADS": options.threads, "INFERENCE_PRECISION_HINT": precision.replace("fp", "f")}
+    core, settings = openvino.Core(), openvino_settings(options)
     frame = torch.rand(1, 3, options.height, options.width).numpy()
     for name, file in weight_files(with_esrgan=True):
         network, graph = spandrel.ModelLoader().load_from_file(file).eval().model, file.with_suffix(".onnx")

@@ -1,24 +1,59 @@
 """Functions that time OASIS and the peer that it is compared with."""
 import argparse
+import importlib
 import json
+import os
 import statistics
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 ROUNDS = 3  # OASIS and the peer alternate, so that a change in the machine's speed affects both
+HUGE_PAGES = "THP_MEM_ALLOC_ENABLE"  # 1 makes PyTorch request transparent huge pages for large tensors
 
 Grid = tuple[int, int, int]  # tokens: frames, rows, columns; a token is 16x16 output pixels
 
 
+def import_peer(module: str) -> ModuleType:
+    """Imports a module of this package. Its PyTorch gets huge pages, but the programs that it starts do not."""
+    os.environ[HUGE_PAGES] = "1"
+    try:
+        peer = importlib.import_module(f"peers.{module}")
+        if "torch" in sys.modules:
+            sys.modules["torch"].empty(1)  # PyTorch reads the variable once, at its first allocation
+        return peer
+    finally:
+        del os.environ[HUGE_PAGES]
+
+
+def default_precision(options: argparse.Namespace) -> str:
+    """Returns the precision that the programs choose on --device, from the report of a tiny benchmark."""
+    command = [options.bench, "attention", "--grid", 1, 1, 1, "--heads", 1, "--repeat", 1, "--device", options.device, "--json"]
+    return json.loads(subprocess.check_output([*map(str, command)]))["precision"]
+
+
+def openvino_settings(options: argparse.Namespace) -> dict[str, object]:
+    import openvino  # not every peer needs it
+
+    if options.precision.upper() not in openvino.Core().get_property("CPU", "OPTIMIZATION_CAPABILITIES"):
+        raise SystemExit(f"OpenVINO has no {options.precision} on this CPU: use --precision fp32")
+    return {"INFERENCE_NUM_THREADS": options.threads, "INFERENCE_PRECISION_HINT": options.precision.replace("fp", "f")}
+
+
 def torch_dtype(options: argparse.Namespace) -> Any:
-    """Returns the dtype of --precision. Also sets torch's thread count and seed."""
+    """Returns the dtype of --precision. Also sets torch's thread count, its library for fp32 matmuls, and its seed."""
     import torch  # not every peer needs it
 
+    from peers.tuning import choose_fp32_matmul
+
     torch.set_num_threads(options.threads)
+    if options.device == "cpu":
+        choose_fp32_matmul()
     torch.manual_seed(0)
     return {"fp32": torch.float32, "bf16": torch.bfloat16, "fp16": torch.float16}[options.precision]
 

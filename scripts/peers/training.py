@@ -26,6 +26,7 @@ import yaml  # type: ignore[import-untyped]
 from safetensors.torch import load_file
 
 from peers.timing import ROOT, ROUNDS, print_medians
+from peers.tuning import choose_fp32_matmul
 from peers.wan import PEER, with_channels_last
 
 HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
@@ -163,6 +164,7 @@ def time_round(options: argparse.Namespace, work: Path, dit: Any, vaes: list[Any
 
 def compare_training(options: argparse.Namespace) -> None:
     torch.set_num_threads(1)
+    choose_fp32_matmul()
     torch.manual_seed(0)
     dit = diffusers.WanTransformer3DModel(
         num_attention_heads=len(HEADS[0]), num_layers=len(HEADS), ffn_dim=2048, text_dim=TEXT_DIM, freq_dim=32

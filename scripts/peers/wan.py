@@ -5,13 +5,16 @@ import json
 import statistics
 import time
 from collections.abc import Callable
+from typing import Any
 
 import diffusers
 import torch
 
 from peers.timing import Grid, compare_sides, describe_grid, time_oasis, time_peer, torch_dtype
+from peers.tuning import attention_is_faster_in_fp32, fp32_attention, uses_onednn
 
 PEER = f"diffusers {diffusers.__version__} on torch {torch.__version__}"
+DIT_GRID = (9, 45, 80)  # 33 frames of 720p
 Network = Callable[[torch.Tensor], torch.Tensor]
 
 
@@ -29,10 +32,33 @@ def random_latent(grid: Grid, dtype: torch.dtype) -> torch.Tensor:
     return torch.randn(1, 16, frames, 2 * rows, 2 * columns, dtype=dtype)
 
 
-def random_dit(layers: int, dtype: torch.dtype) -> Network:
-    dit = diffusers.WanTransformer3DModel(num_attention_heads=12, num_layers=layers, ffn_dim=8960).eval().to(dtype)
-    step, text = torch.tensor([749]), torch.randn(1, 512, 4096, dtype=dtype)
-    return lambda latent: dit(latent, step, text).sample
+def build(network: type[torch.nn.Module], dtype: torch.dtype, **sizes: int) -> Any:
+    """Creates the weights directly in `dtype`, since a temporary fp32 copy would count towards the peak RSS."""
+    previous = torch.get_default_dtype()
+    torch.set_default_dtype(dtype)
+    try:
+        return network(**sizes).eval().to(dtype)  # the cast is for the rotary tables
+    finally:
+        torch.set_default_dtype(previous)
+
+
+class RandomDit(torch.nn.Module):
+    """Blocks of the 1.3B model with a fixed timestep and prompt."""
+
+    def __init__(self, layers: int, dtype: torch.dtype) -> None:
+        super().__init__()
+        self.dit = build(diffusers.WanTransformer3DModel, dtype, num_attention_heads=12, num_layers=layers, ffn_dim=8960)
+        self.step, self.text = torch.tensor([749]), torch.randn(1, 512, 4096, dtype=dtype)
+
+    def forward(self, latent: torch.Tensor) -> torch.Tensor:
+        return self.dit(latent, self.step, self.text, return_dict=False)[0]
+
+
+def tuned_dit(layers: int, dtype: torch.dtype) -> tuple[str, Network]:
+    """Returns a description of the peer's settings, and a DiT whose attention runs in the faster type for this CPU."""
+    in_fp32 = attention_is_faster_in_fp32(dtype)
+    name = PEER + ", oneDNN for fp32 matmuls" * uses_onednn() + ", attention in fp32" * in_fp32
+    return name, fp32_attention(in_fp32)(RandomDit(layers, dtype).forward)
 
 
 def with_channels_last(network: torch.nn.Module) -> None:
@@ -43,7 +69,8 @@ def with_channels_last(network: torch.nn.Module) -> None:
 
 
 def random_decoder(dtype: torch.dtype, *, channels_last: bool = False) -> Network:
-    vae = diffusers.AutoencoderKLWan().eval().to(dtype)
+    vae = build(diffusers.AutoencoderKLWan, dtype)
+    del vae.encoder  # it is never used, so it should not count towards the peak RSS
     if channels_last:
         with_channels_last(vae)
     return lambda latent: vae.decode(latent).sample
@@ -62,20 +89,28 @@ def compare_decoder(options: argparse.Namespace) -> None:
                   in_both_layouts(dtype, lambda decode: decode(latent)))
 
 
+def compare_blocks(options: argparse.Namespace, grid: Grid, layers: int, peer: str, run: Callable[[], object]) -> None:
+    compare_sides(describe_grid(grid), lambda: time_oasis_stage(options, grid, "dit", layers), {peer: run})
+
+
 @torch.no_grad()
 def compare_dit(options: argparse.Namespace) -> None:
-    grid, layers, dtype = options.grid or (9, 45, 80), options.layers or 1, torch_dtype(options)
-    dit, latent = random_dit(layers, dtype), random_latent(grid, dtype)
-    compare_sides(describe_grid(grid), lambda: time_oasis_stage(options, grid, "dit", layers), {PEER: lambda: dit(latent)})
+    grid, layers, dtype = options.grid or DIT_GRID, options.layers or 1, torch_dtype(options)
+    (name, dit), latent = tuned_dit(layers, dtype), random_latent(grid, dtype)
+    compare_blocks(options, grid, layers, f"{name},", lambda: dit(latent))
 
 
 @torch.no_grad()
-def time_whole_model(options: argparse.Namespace) -> dict[str, float]:
-    """Times one run, and returns the seconds under the keys of oasis-infer's report. Channels last is the faster layout."""
+def time_whole_model(options: argparse.Namespace) -> tuple[str, dict[str, float]]:
+    """Times one run, and returns the peer's description and the seconds under the keys of oasis-infer's report.
+
+    The decoder is fastest with channels last, and unlike OASIS's, it is faster in bf16 than in fp32 where bf16 is the default.
+    """
     dtype, (frames, rows, columns) = torch_dtype(options), options.grid
     lq = torch.rand(1, 3, 4 * frames - 3, 4 * rows, 4 * columns, dtype=dtype) * 2 - 1
     projector = torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2), dtype=dtype)  # pixel unshuffle and a linear layer
-    dit, decode = random_dit(options.layers, dtype), random_decoder(dtype, channels_last=True)
+    decode = random_decoder(dtype, channels_last=True)  # first, so that the DiT can reuse the memory of the deleted encoder
+    name, dit = tuned_dit(options.layers, dtype)
 
     start = time.perf_counter()
     latent = projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
@@ -84,7 +119,7 @@ def time_whole_model(options: argparse.Namespace) -> dict[str, float]:
     restored = time.perf_counter()
     decode(latent)
     end = time.perf_counter()
-    return {"dit": restored - projected, "decode": end - restored, "model": end - start}
+    return f"{name}, channels last", {"dit": restored - projected, "decode": end - restored, "model": end - start}
 
 
 @torch.inference_mode()
@@ -92,7 +127,7 @@ def time_diffusers(options: argparse.Namespace) -> None:
     on_cpu, dtype = options.device == "cpu", torch_dtype(options)
 
     def timed(name: str, network: Network) -> dict[str, object]:
-        latent = random_latent(options.grid or ((1, 4, 4) if on_cpu else (9, 45, 80)), dtype)
+        latent = random_latent(options.grid or ((1, 4, 4) if on_cpu else DIT_GRID), dtype)
 
         def run() -> None:
             network(latent)
@@ -103,7 +138,7 @@ def time_diffusers(options: argparse.Namespace) -> None:
         return {"name": name, "median_seconds": statistics.median(time_peer(run) for _ in range(3))}
 
     with torch.device(options.device):  # initialising the random weights on a CPU would take minutes
-        rows = [timed("dit", random_dit(options.layers or 30, dtype)), timed("decode", random_decoder(dtype))]
+        rows = [timed("dit", RandomDit(options.layers or 30, dtype)), timed("decode", random_decoder(dtype))]
     report = json.dumps({"diffusers": diffusers.__version__, "torch": torch.__version__, "stages": rows}, indent=1)
     if options.json:
         options.json.write_text(report)

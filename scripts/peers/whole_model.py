@@ -18,9 +18,8 @@ from peers.timing import ROOT, ROUNDS, Grid
 
 HEADS = 12
 TEXT_WIDTH = 4096
-HUGE_PAGES = "THP_MEM_ALLOC_ENABLE"  # 1 makes PyTorch request transparent huge pages for large tensors
-RUN_PEER = ("import argparse, json, sys; from peers import wan; "
-            "print(json.dumps([wan.PEER, wan.time_whole_model(argparse.Namespace(**json.loads(sys.argv[1])))]))")
+RUN_PEER = ("import argparse, json, sys; from peers.timing import import_peer; "
+            "print(json.dumps(import_peer('wan').time_whole_model(argparse.Namespace(**json.loads(sys.argv[1])))))")
 
 
 class Run(NamedTuple):
@@ -31,13 +30,10 @@ class Run(NamedTuple):
     peak_bytes: int
 
 
-def run_for_json(*command: object, huge_pages: bool = False) -> tuple[Any, int]:
+def run_for_json(*command: object) -> tuple[Any, int]:
     """Returns the JSON that a command prints, and the peak RSS of its process in bytes."""
     words = [str(word) for word in command]
-    environment = {name: value for name, value in os.environ.items() if name != HUGE_PAGES}
-    if huge_pages:
-        environment[HUGE_PAGES] = "1"
-    with subprocess.Popen(words, stdout=subprocess.PIPE, cwd=ROOT / "scripts", env=environment) as process:
+    with subprocess.Popen(words, stdout=subprocess.PIPE, cwd=ROOT / "scripts") as process:
         assert process.stdout is not None
         output = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)
@@ -84,9 +80,9 @@ def measure_oasis(options: argparse.Namespace, folder: Path) -> Run:
 
 
 def measure_diffusers(options: argparse.Namespace) -> Run:
-    settings = {key: getattr(options, key) for key in ("grid", "layers", "precision", "threads")}
-    (name, seconds), peak = run_for_json(sys.executable, "-B", "-c", RUN_PEER, json.dumps(settings), huge_pages=True)
-    return Run(f"{name}, channels last, {HUGE_PAGES}=1", seconds["dit"], seconds["decode"], seconds["model"], peak)
+    settings = {key: getattr(options, key) for key in ("grid", "layers", "precision", "threads", "device")}
+    (name, seconds), peak = run_for_json(sys.executable, "-B", "-c", RUN_PEER, json.dumps(settings))
+    return Run(name, seconds["dit"], seconds["decode"], seconds["model"], peak)
 
 
 def median_and_range(values: list[float], decimals: int) -> str:

@@ -5,7 +5,8 @@ set(offline "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9")
 
 add_test(NAME python COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python --junit-xml=${results}/python.xml)
 add_test(NAME python_diffusers COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python/with_diffusers.py tests/python/parity.py
-         tests/python/trained_wan.py tests/python/golden.py --junit-xml=${results}/python_diffusers.xml)
+         tests/python/peer_settings.py tests/python/trained_wan.py tests/python/golden.py
+         --junit-xml=${results}/python_diffusers.xml)
 set_tests_properties(python python_diffusers PROPERTIES TIMEOUT 900 COST 3 SKIP_RETURN_CODE 77 ENVIRONMENT "${offline}")
 
 if(TARGET mock_values)

@@ -3,6 +3,7 @@ import argparse
 import contextlib
 import io
 import os
+import runpy
 import subprocess
 import sys
 import tempfile
@@ -35,6 +36,22 @@ class Compare(unittest.TestCase):
             self.assertIn("raft needs", error_without_peers("compare", "raft", option))
         self.assertIn("only to diffusers", error_without_peers("compare", "dit", "--device=cuda"))
 
+    def test_the_default_precision_is_that_of_the_programs(self) -> None:
+        def precisions(*arguments: str) -> list[str]:
+            with (
+                mock.patch.object(sys, "argv", ["compare", *arguments]),
+                mock.patch("subprocess.check_output", return_value='{"precision": "fp16"}') as bench,
+                mock.patch.object(timing, "import_peer") as import_peer,
+                contextlib.redirect_stderr(io.StringIO()),
+            ):
+                runpy.run_path(str(SCRIPTS / "compare"), run_name="__main__")
+            self.assertFalse(any("--precision" in call.args[0] for call in bench.call_args_list))
+            return [call.args[0].precision for call in import_peer.return_value.method_calls]
+
+        self.assertEqual(precisions("model", "parity", "training", "dit"), ["fp16", "fp32", "fp32", "fp16"])
+        self.assertEqual(precisions("model", "parity", "--precision=bf16"), ["bf16", "bf16"])
+        self.assertEqual(set(precisions("page")), {"fp32"})
+
     def test_medians_are_compared_with_the_fastest_peer_in_the_chosen_precision(self) -> None:
         options = argparse.Namespace(bench="bench", precision="bf16", threads=2, width=8, height=4)
         reports = ['{"stages": [{"median_seconds": %d}]}' % seconds for seconds in (9, 2, 1)]
@@ -55,12 +72,15 @@ class Compare(unittest.TestCase):
         with self.assertRaises(subprocess.CalledProcessError):
             whole_model.run_for_json(sys.executable, "-c", "print(0); exit(3)")
 
-    def test_huge_pages_are_never_inherited(self) -> None:
+    def test_only_the_peer_gets_huge_pages(self) -> None:
         command = [sys.executable, "-c", "import json, os; print(json.dumps(os.getenv('THP_MEM_ALLOC_ENABLE')))"]
         for inherited in ("0", "1"):
-            with mock.patch.dict(os.environ, THP_MEM_ALLOC_ENABLE=inherited):
+            at_first_allocation: list[str] = []
+            torch = argparse.Namespace(empty=lambda _: at_first_allocation.append(os.environ["THP_MEM_ALLOC_ENABLE"]))
+            with mock.patch.dict(os.environ, THP_MEM_ALLOC_ENABLE=inherited), mock.patch.dict(sys.modules, torch=torch):
+                timing.import_peer("whole_model")
                 self.assertIsNone(whole_model.run_for_json(*command)[0])
-                self.assertEqual(whole_model.run_for_json(*command, huge_pages=True)[0], "1")
+            self.assertEqual(at_first_allocation, ["1"])
 
     def test_the_whole_model_is_timed_by_stage_in_alternating_pairs(self) -> None:
         def seconds(dit: int, decode: int) -> dict[str, int]:
@@ -69,7 +89,7 @@ class Compare(unittest.TestCase):
         reports = []
         for ours, theirs in (((4, 5), (8, 21)), ((1, 8), (3, 16)), ((2, 2), (2, 12))):
             reports += [({"seconds": seconds(*ours), "tiles": 1}, 2**30), (["peer", seconds(*theirs)], 2**31)]
-        options = argparse.Namespace(bin=Path("bin"), grid=(1, 2, 2), layers=1, precision="fp32", threads=1)
+        options = argparse.Namespace(bin=Path("bin"), grid=(1, 2, 2), layers=1, precision="fp32", threads=1, device="cpu")
         with (
             mock.patch("importlib.util.find_spec"),
             mock.patch.object(whole_model, "make_model"),
@@ -77,8 +97,7 @@ class Compare(unittest.TestCase):
             contextlib.redirect_stdout(io.StringIO()) as output,
         ):
             whole_model.compare_model(options)
-        self.assertEqual([(call.args[0], call.kwargs) for call in run.call_args_list],
-                         [(Path("bin/oasis-infer"), {}), (sys.executable, {"huge_pages": True})] * 3)
+        self.assertEqual([call.args[0] for call in run.call_args_list], [Path("bin/oasis-infer"), sys.executable] * 3)
         self.assertEqual(output.getvalue().splitlines()[-4:], [
             "| DiT (s) | 2.0 (1.0 to 4.0) | 3.0 (2.0 to 8.0) | 2.00 (1.00 to 3.00) |",
             "| Decoder (s) | 5.0 (2.0 to 8.0) | 16.0 (12.0 to 21.0) | 4.20 (2.00 to 6.00) |",
