@@ -434,7 +434,8 @@ void ConfigNode::fail(const std::string& key, const std::string& message) const 
 }
 
 void ConfigNode::fail_at(int line, const std::string& message) const {
-  YamlOrigin{state_->node->origin.source, line}.fail(message);
+  const YamlOrigin& origin = state_->node->origin;
+  YamlOrigin{origin.source, line, 0, origin.document}.fail(message);
 }
 
 std::string nearest_name(const std::string& word, const std::vector<std::string>& candidates) {

@@ -3,6 +3,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <utility>
@@ -22,7 +23,9 @@ class YamlBuilder final : public YAML::EventHandler {
 
   YamlPointer root() const { return root_ ? root_ : make(YamlKind::null, start_); }
 
-  YamlOrigin origin_at(int line) const { return {start_.source, start_.line == 0 ? 0 : line}; }
+  YamlOrigin origin_at(const YAML::Mark& mark) const {
+    return {start_.source, start_.line == 0 ? 0 : mark.line + 1, mark.column, start_.document};
+  }
 
   void OnDocumentStart(const YAML::Mark& /*mark*/) override {}
   void OnDocumentEnd() override {}
@@ -30,14 +33,14 @@ class YamlBuilder final : public YAML::EventHandler {
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     // yaml-cpp gives an empty value the position of the next token, so prefer the key's position.
     const YamlEntry* entry = pending_entry();
-    const YamlOrigin origin = entry != nullptr ? entry->origin : origin_at(mark.line + 1);
+    const YamlOrigin origin = entry != nullptr ? entry->origin : origin_at(mark);
     count({1, 0}, 0, origin);
     attach({make(YamlKind::null, origin), {1, 0}, 0}, anchor, origin);
   }
 
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& text) override {
-    const YamlOrigin origin = origin_at(mark.line + 1);
+    const YamlOrigin origin = origin_at(mark);
     const Size size{1, text.size()};
     count(size, 0, origin);
     const YamlPointer value = make(YamlKind::scalar, origin, tag);
@@ -47,7 +50,7 @@ class YamlBuilder final : public YAML::EventHandler {
   }
 
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    const YamlOrigin origin = origin_at(mark.line + 1);
+    const YamlOrigin origin = origin_at(mark);
     const auto found = anchored_.find(anchor);
     if (found == anchored_.end()) origin.fail("an alias refers to a value that contains it");
     count(found->second.size, found->second.depth, origin);
@@ -56,13 +59,13 @@ class YamlBuilder final : public YAML::EventHandler {
 
   void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value style) override {
-    begin(make(YamlKind::list, origin_at(mark.line + 1), tag), anchor, style);
+    begin(make(YamlKind::list, origin_at(mark), tag), anchor, style);
   }
   void OnSequenceEnd() override { end(); }
 
   void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                   YAML::EmitterStyle::value style) override {
-    begin(make(YamlKind::mapping, origin_at(mark.line + 1), tag), anchor, style);
+    begin(make(YamlKind::mapping, origin_at(mark), tag), anchor, style);
   }
   void OnMapEnd() override { end(); }
 
@@ -192,14 +195,14 @@ class YamlBuilder final : public YAML::EventHandler {
 
 YamlPointer parse_yaml(const std::string& text, const YamlOrigin& start, bool* has_rest) {
   if (text.size() > limits::kYamlBytes) start.fail(beyond_size_limit(limits::kYamlBytes, "YAML"));
-  YamlBuilder builder(start);
+  YamlBuilder builder({start.source, start.line, 0, std::make_shared<const std::string>(text)});
   try {
     std::istringstream stream(text);
     YAML::Parser parser(stream);
     parser.HandleNextDocument(builder);
     if (has_rest != nullptr) *has_rest = static_cast<bool>(parser);
   } catch (const YAML::Exception& error) {
-    builder.origin_at(error.mark.line + 1).fail(error.msg);
+    builder.origin_at(error.mark).fail(error.msg);
   }
   return builder.root();
 }

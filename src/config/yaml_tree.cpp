@@ -1,11 +1,8 @@
 #include "config/yaml_tree.h"
 
-#include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
 
 #include <utility>
-
-#include "oasis/core/error.h"
 
 namespace oasis::config {
 namespace {
@@ -68,11 +65,6 @@ class YamlWriter {
 };
 
 }  // namespace
-
-void YamlOrigin::fail(const std::string& message) const {
-  const std::string position = line > 0 ? fmt::format("{}:{}", *source, line) : *source;
-  throw Error(ExitCode::usage, fmt::format("{}: {}", position, message));
-}
 
 const YamlEntry* YamlMapping::find(const std::string& key) const {
   const auto found = by_key_.find(key);

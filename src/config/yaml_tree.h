@@ -14,8 +14,13 @@ namespace oasis::config {
 struct YamlOrigin {
   std::shared_ptr<const std::string> source;  ///< a file's name, or "--set a.b=c"
   int line = 0;                               ///< counted from 1; 0 in a `--set`
+  int column = 0;                             ///< in bytes, counted from 0
 
-  /// Throws `oasis::Error` (usage): "<source>:<line>: <message>".
+  /// The text that was parsed, which `parse_yaml` fills in.
+  std::shared_ptr<const std::string> document = {};
+
+  /// Throws `oasis::Error` (usage): `<source>:<line>: <message> (line <line> reads "<text>")`.
+  /// Invisible characters are escaped, and the passwords and queries of URLs are replaced.
   [[noreturn]] void fail(const std::string& message) const;
 };
 

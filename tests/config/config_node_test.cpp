@@ -11,9 +11,11 @@
 namespace oasis::config {
 namespace {
 
+/// The error of `action` without its quoted line, which yaml_error_test.cpp checks.
 template <typename Action>
 std::string message_of(Action action) {
-  return test::error_of(ExitCode::usage, action);
+  const std::string message = test::error_of(ExitCode::usage, action);
+  return message.substr(0, message.rfind(" (line "));
 }
 
 TEST(ConfigNode, ReadsTypedValues) {

@@ -39,7 +39,7 @@ class YamlFiles : public test::FolderTest {
 
 TEST_F(YamlFiles, ACyclicAliasIsRefused) {
   for (const char* text : {"a: &a [*a]\n", "a: &a {a: *a}\n", "&a {*a : 1}\n"}) {
-    EXPECT_THAT(refusal(text), EndsWith("x.yaml:1: an alias refers to a value that contains it"));
+    EXPECT_THAT(refusal(text), HasSubstr("x.yaml:1: an alias refers to a value that contains it"));
   }
 }
 
@@ -98,14 +98,15 @@ TEST_F(YamlFiles, ReadingTakesLinearTime) {
 TEST(YamlValues, AnEmptyValueIsNotText) {
   for (const std::string empty : {"", " ~", " null", " # none"}) {
     const auto node = ConfigNode::parse(fmt::format("a: 1\noutput:{}\n\nb: [x, ~]\n", empty), "x");
-    EXPECT_EQ(capped_refusal([&] { node.text("output"); }),
-              "x:2: 'output' should be text, but has no value (empty, ~ or null)");
+    EXPECT_THAT(capped_refusal([&] { node.text("output"); }),
+                HasSubstr("x:2: 'output' should be text, but has no value (empty, ~ or null)"));
     EXPECT_EQ(node.text("output", "default"), "default");
     EXPECT_EQ(read_description(node, "output"), "");
     EXPECT_THAT(capped_refusal([&] { read_description(node, "author"); }), HasSubstr("is missing"));
     EXPECT_THAT(capped_refusal([&] { node.integer("output", 1); }), HasSubstr("has no value"));
     EXPECT_THAT(capped_refusal([&] { node.child("output"); }), HasSubstr("x:2: 'output' is empty"));
-    EXPECT_EQ(capped_refusal([&] { node.texts("b"); }), "x:4: 'b' should be a list of strings");
+    EXPECT_EQ(capped_refusal([&] { node.texts("b"); }),
+              "x:4: 'b' should be a list of strings (line 4 reads \"b: [x, ~]\")");
   }
   EXPECT_EQ(ConfigNode::parse("a: 'null'", "x").text("a"), "null");
   EXPECT_EQ(ConfigNode::parse("a: ''", "x").text("a", "default"), "");
@@ -116,7 +117,7 @@ TEST(YamlValues, WindowsLineEndsAndUtf16AreAccepted) {
     const auto node = ConfigNode::parse(fmt::format("# c{0}a: 1{0}b:{0}  c: x{0}", end), "x");
     EXPECT_EQ(node.integer("a"), 1);
     EXPECT_EQ(capped_refusal([&] { node.child("b").integer("c"); }),
-              "x:4: 'b.c' should be an integer");
+              "x:4: 'b.c' should be an integer (line 4 reads \"  c: x\")");
   }
   const std::string utf16(
       "\xff\xfe"

@@ -23,7 +23,8 @@ HeadMap parse(const std::string& text) {
 
 std::string refusal(const std::string& text) {
   const std::string message = test::error_of(ExitCode::usage, [&] { parse(text); });
-  return message.empty() ? "accepted" : message.substr(message.find("head_map.yaml"));
+  const std::size_t start = message.find("head_map.yaml");
+  return message.empty() ? "accepted" : message.substr(start, message.rfind(" (line ") - start);
 }
 
 TEST(HeadMap, ReadsKindsInTheOrderOfLayersAndHeads) {
