@@ -6,6 +6,7 @@
 
 #include "media/file_kind.h"
 #include "media/image/exif.h"
+#include "media/image/undeveloped.h"
 #include "media/stored_bytes.h"
 
 namespace oasis::media {
@@ -87,6 +88,7 @@ std::string describe_unread_pages(const std::filesystem::path& path) {
   const std::vector<std::string> directories = read_tiff_directories(path);
   for (std::size_t i = 1; i < directories.size(); ++i) {
     if (!is_further_page(directories[i], directories.front())) continue;
+    if (!explain_undeveloped(path).empty()) break;
     return path.string() +
            " has several pages, and only the first can be read; split it first, as tiffsplit does";
   }

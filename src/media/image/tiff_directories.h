@@ -12,7 +12,8 @@ namespace oasis::media {
 bool has_sensor_data(const std::filesystem::path& path);
 
 /// Returns a message if a TIFF file, or one in a folder, has pages after its first; otherwise an
-/// empty string. Thumbnails, the levels of a pyramid and masks are not pages.
+/// empty string. Thumbnails, the levels of a pyramid and masks are not pages. A camera raw file
+/// gets no message, since it is refused as raw when it is opened.
 std::string describe_unread_pages(const std::filesystem::path& path);
 
 }  // namespace oasis::media

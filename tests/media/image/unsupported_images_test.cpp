@@ -76,6 +76,17 @@ TEST_F(UnsupportedImages, RawFilesAreKnownByContentOrName) {
               testing::HasSubstr("develop it first"));
 }
 
+TEST_F(UnsupportedImages, ARawFileIsNotToldToBeSplit) {
+  const Tags thumbnail = {{kType, 1}, {kWidth, 4}, {kHeight, 2}}, sensor = {{kPhotometric, 32803}};
+  for (const std::string& path :
+       {tiff("a.dng", {thumbnail, sensor}, true), tiff("frames/b.tif", {thumbnail, sensor}),
+        tiff("c.nef", {thumbnail, Tags{}}, true)}) {
+    EXPECT_EQ(test::error_of([&] { require_all_pictures_read(path); }), "");
+    expect_refusal(path, "develop it first");
+  }
+  EXPECT_EQ(test::error_of([&] { refuse_further_pages(at("frames")); }), "");
+}
+
 TEST_F(UnsupportedImages, DevelopedImagesAreRead) {
   const Tags copied_dng_version = {{50706, 0x01040000}};
   EXPECT_EQ(explain_undeveloped(tiff("a.tif", {copied_dng_version})), "");
