@@ -60,6 +60,7 @@ struct FileOptions : infer::UpscaleRequest {
     reading.allow_hdr = true;
     reading.largest_size = true;
     reading.transparency = media::Transparency::on_black;
+    reading.scans_alpha = true;
     reading.deinterlace = media::Deinterlace::automatic;
   }
 };

@@ -43,6 +43,7 @@ std::string find_fault_in_y4m(media::RangedReader& originals, const media::Video
 std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   media::ReaderOptions reading = options.reading, plain;
   reading.quiet = plain.quiet = plain.allow_hdr = true;
+  reading.scans_alpha = false;  // Only the timestamps are compared.
   media::survey_excerpt(options.input, reading, options.range);
   const auto source = media::VideoReader::open(options.input, reading);
   const auto result = media::VideoReader::open(options.output, plain);

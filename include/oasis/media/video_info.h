@@ -72,6 +72,7 @@ struct VideoInfo {
   std::string filters = {};  ///< of FFmpeg, that pictures went through
   /// Of a variable frame rate: the constant one that has a place for every frame; 0: unknown.
   Rational nominal_frame_rate = {};
+  bool unused_alpha = false;  ///< the alpha channel was found to be zero, and is ignored
 };
 
 }  // namespace oasis::media

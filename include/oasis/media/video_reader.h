@@ -22,7 +22,8 @@ enum class Deinterlace {
 
 /// What a reader does with an alpha channel. Frames whose alpha is 0.95 or more everywhere are
 /// opaque, and keep their values. An alpha channel that is zero in the first, middle and last
-/// frames is unused, as in screen captures, and is ignored.
+/// frames is unused, as in screen captures, and is ignored; see also `ReaderOptions::scans_alpha`.
+/// A TIFF's tag says whether its alpha is straight, premultiplied, or other data.
 enum class Transparency {
   ignore,    ///< frames show the stored colours, also those under transparent pixels
   on_black,  ///< frames are composited on black
@@ -48,7 +49,14 @@ struct ReaderOptions {
   /// The display aspect ratio of all frames of a file, before rotation and filters; 0: as the file
   /// states it at its start.
   Rational display_aspect = {};
-  Transparency transparency = Transparency::ignore;  ///< applies after `filter`
+  /// Applies after `filter`. A `format` filter without alpha gives the stored colours.
+  Transparency transparency = Transparency::ignore;
+  /// Whether an alpha channel is unused only if it is zero in every frame. If it is zero in the
+  /// three sampled frames, the file or folder is then decoded up to its first visible pixel.
+  bool scans_alpha = false;
+  /// Internal: as in release 0.15.0, take the alpha of every TIFF as straight, and composite frames
+  /// before a `format` filter.
+  bool older_alpha = false;
   /// Internal: also deliver the frames that an edit list cuts off, if FFmpeg returns them.
   bool keeps_cut_frames = false;
 };

@@ -50,6 +50,7 @@ EarlierChoices earlier_choices(const FileOptions& options) {
   const Journal::Record record = resumes ? Journal::read(folder) : Journal::Record();
   EarlierChoices choices = resumes ? adopt_choices(record) : EarlierChoices();
   choices.reading = requested_reading(options);
+  choices.reading.scans_alpha &= !choices.unused_alpha;
   if (resumes) adopt_older_rules(options, record, choices);
   return choices;
 }

@@ -93,6 +93,9 @@ const std::vector<PlanField>& plan_fields() {
        return fmt::format("{} {}", reading.filter, static_cast<int>(reading.deinterlace));
      },
      .resolved = [](Asked, Planned p) { return p.source.filters; }},
+    {.key = "alpha",
+     .recorded = [](Planned p) -> Text { return p.source.unused_alpha ? "unused" : ""; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.unused_alpha = !text.empty(); }},
     {.key = "frame rate", .affects = kOfVideo | kOfStudent,
      .requested = [](Asked a) -> Text {
        const media::Rational rate = a.options.reading.folder_frame_rate;

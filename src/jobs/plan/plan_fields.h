@@ -47,6 +47,7 @@ struct EarlierChoices {
   std::string memory_plan;
   bool source_colors = true;
   bool separate_frames = false;
+  bool unused_alpha = false;  ///< If true, the input need not be scanned again.
 
   // A resumed job may need other values here than a new one.
   media::ReaderOptions reading;

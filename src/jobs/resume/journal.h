@@ -17,7 +17,7 @@ inline constexpr const char* kPhotoVersion = "1";
 
 /// The version of the rules for reading an input, and its key in `Record::settled`. A job keeps the
 /// rules that it began with; see `adopt_older_rules`.
-inline constexpr int kReaderVersion = 5;
+inline constexpr int kReaderVersion = 6;
 inline constexpr const char* kReaderKey = "reader";
 
 /// The keys of the input's path and `file_stamp`.

@@ -85,9 +85,13 @@ void adopt_older_rules(const FileOptions& options, Journal::Record record,
   if (version >= kReaderVersion) return;
   choices.warning = fmt::format(
       "an earlier version began this job, so it keeps its finished frames and reads the input as "
-      "that version did. To get later corrections, such as keeping transparency, delete {} and "
+      "that version did. To get later corrections, such as those of transparency, delete {} and "
       "start from scratch",
       Journal::folder_of(options.output).string());
+  // Releases up to 0.15.0.
+  choices.reading.older_alpha = true;
+  choices.reading.scans_alpha = false;
+  if (version == 5) return;
   // Releases up to 0.14.0.
   choices.reading.transparency = media::Transparency::ignore;
   choices.image_aspect = choices.image_names = false;

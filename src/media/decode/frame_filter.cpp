@@ -3,6 +3,7 @@
 extern "C" {
 #include <libavfilter/buffersink.h>
 #include <libavfilter/buffersrc.h>
+#include <libavutil/pixdesc.h>
 }
 
 #include <fmt/format.h>
@@ -10,6 +11,8 @@ extern "C" {
 #include <algorithm>
 #include <cmath>
 #include <new>
+#include <regex>
+#include <sstream>
 #include <utility>
 
 #include "media/av_versions.h"
@@ -59,6 +62,22 @@ std::string prepend_filters(const std::string& first, std::string filters) {
   const std::size_t named = filters.find(start);
   if (named == std::string::npos) return first + "," + filters;
   return start + first + "[upright];" + filters.replace(named, start.size(), "[upright]");
+}
+
+bool has_opaque_format(const std::string& filters) {
+  static const std::regex format(
+      R"((?:^|[,;\]])\s*format(?:@\w+)?=\s*(?:[^,;\[]*pix_fmts=)?'?([\w|]+))");
+  for (std::sregex_iterator found(filters.begin(), filters.end(), format), end; found != end;
+       ++found) {
+    std::istringstream names(found->str(1));
+    bool opaque = true;
+    for (std::string name; std::getline(names, name, '|');) {
+      const AVPixFmtDescriptor* descriptor = av_pix_fmt_desc_get(av_get_pix_fmt(name.c_str()));
+      opaque &= descriptor != nullptr && (descriptor->flags & AV_PIX_FMT_FLAG_ALPHA) == 0;
+    }
+    if (opaque) return true;
+  }
+  return false;
 }
 
 FrameFilter::FrameFilter(std::string filters, const Source& source)

@@ -19,6 +19,9 @@ namespace oasis::media {
 /// A filter graph that applies the chain `first` before `filters`. Either may be empty.
 std::string prepend_filters(const std::string& first, std::string filters);
 
+/// Whether `filters` has a `format` filter that allows only pixel formats without alpha.
+bool has_opaque_format(const std::string& filters);
+
 /// An FFmpeg filter graph that is applied to decoded frames.
 class FrameFilter {
  public:

@@ -152,10 +152,26 @@ ClipAlpha::Planes StreamReader::later_alpha() const {
   return read_later_alpha(path_, info_, options_.threads);
 }
 
+bool StreamReader::asks_for_stored_colors() const {
+  return !options_.older_alpha && has_opaque_format(options_.filter);
+}
+
 void StreamReader::judge_alpha() {
   if (options_.transparency == Transparency::ignore) return;
-  alpha_ = ClipAlpha(options_.transparency, read_alpha(*picture_), [&] { return later_alpha(); });
-  assumes_unused_alpha_ = alpha_.is_ignored() && !can_reread();
+  // In a graph of several chains, the source's alpha may bypass the `format` filter.
+  if (asks_for_stored_colors() && options_.filter.find(';') == std::string::npos) {
+    alpha_ = ClipAlpha(options_.transparency, {});  // A later filter may add an alpha channel.
+    return;
+  }
+  if (alpha_kind_ == AlphaKind::none) return;
+  const auto scan = [&] {
+    return options_.scans_alpha && can_reread() &&
+           has_visible_pixel(path_, info_, options_.threads);
+  };
+  alpha_ = ClipAlpha(
+      options_.transparency, read_alpha(*picture_), [&] { return later_alpha(); }, scan);
+  info_.unused_alpha = alpha_.is_unused();
+  assumes_unused_alpha_ = alpha_.is_unused() && !can_reread();
 }
 
 void StreamReader::note_damage(const std::string& what) {
@@ -201,7 +217,10 @@ void StreamReader::feed_decoder() {
     tell_of_other_streams();
     return;
   }
-  ++packets_;
+  if (packets_++ == 0 && decoder_->codec_id == AV_CODEC_ID_TIFF && !options_.older_alpha) {
+    alpha_kind_ = tiff_alpha_kind(
+        {reinterpret_cast<const char*>(packet_->data), static_cast<std::size_t>(packet_->size)});
+  }
   check_packet(packet_.get());
   note_position(*packet_);
   const int sent = avcodec_send_packet(decoder_.get(), packet_.get());
@@ -442,7 +461,7 @@ bool StreamReader::take_alpha(Frame& frame) {
 
 void StreamReader::import(Frame& frame) {
   converter_.to_frame(*picture_, frame);
-  alpha_.apply(frame);
+  if (alpha_.apply(frame, alpha_kind_)) tell_of_compositing();
   av_frame_unref(picture_.get());
   turn_upright(orientation_, frame, scratch_);
   match_size(frame);

@@ -92,7 +92,11 @@ class StreamReader final : public VideoReader {
   ClipAlpha::Planes later_alpha() const;
   /// Sets `alpha_`, while `picture_` is the first frame.
   void judge_alpha();
-  /// Whether the video is transparent, and `filters` would drop its alpha channel without using it.
+  /// Whether the user's filters ask for a pixel format without alpha, and so for the stored
+  /// colours.
+  bool asks_for_stored_colors() const;
+  /// Whether the video is transparent, and `filters` would drop its alpha channel unasked and
+  /// without using it.
   bool would_reveal_hidden_colors(const std::string& filters, const FrameFilter::Source& source);
   /// Gives `frame` the alpha plane of `picture_`, and returns whether it is opaque.
   bool take_alpha(Frame& frame);
@@ -115,6 +119,7 @@ class StreamReader final : public VideoReader {
   void describe_pictures(const AVFrame& picture, const PictureKind& kind);
   void tell_of_colors(const PictureKind& kind);
   void tell_of_pictures();
+  void tell_of_compositing();
   void tell_of_interlacing();
   void tell_of_other_streams();
   void read_orientation();
@@ -156,6 +161,8 @@ class StreamReader final : public VideoReader {
   ColorInfo decoded_color_;                     ///< before them
   ColorConverter converter_;
   ClipAlpha alpha_;
+  AlphaKind alpha_kind_ = AlphaKind::straight;
+  bool told_of_compositing_ = false;
   bool assumes_unused_alpha_ = false;  ///< from the first frame alone, as in a pipe
   bool refuses_audio_ = false;
   std::optional<YuvImage> yuv_;
@@ -177,7 +184,7 @@ class StreamReader final : public VideoReader {
   int read_errors_ = 0;
   std::size_t piece_ = 0;      ///< of the last packet, in the timeline
   int packets_to_damage_ = 0;  ///< until a mark of damage counts, if no joint comes; 0: no mark
-  std::int64_t packets_ = 0;  ///< the number of video packets that `feed_decoder` has read
+  std::int64_t packets_ = 0;   ///< the number of video packets that `feed_decoder` has read
   bool before_entry_ = false;  ///< Frames are being decoded whose references were dropped.
   std::optional<bool> damaged_ahead_;  ///< set once `end_of_last_read` looks beyond the used frames
   std::int64_t pictures_ = 0;

@@ -4,6 +4,7 @@
 #include <opencv2/imgproc.hpp>
 
 #include "media/color/picture_kind.h"
+#include "oasis/core/log.h"
 
 namespace oasis::media {
 namespace {
@@ -86,28 +87,49 @@ void spread_colors(Frame& image, const std::vector<float>& alpha) {
   }
 }
 
+void unpremultiply(Frame& image, const std::vector<float>& alpha) {
+  for (int channel = 0; channel < 3; ++channel) {
+    float* values = image.plane(channel);
+    for (std::size_t i = 0; i < alpha.size(); ++i) {
+      if (alpha[i] > 0) values[i] = std::min(values[i] / alpha[i], 1.0F);
+    }
+  }
+}
+
+void log_compositing(const std::string& clip) {
+  log::info(
+      "{}: transparent pixels are composited on black; --filter format=rgb24 gives their stored "
+      "colours",
+      clip);
+}
+
 ClipAlpha::ClipAlpha(Transparency transparency, const std::vector<float>& first,
-                     const std::function<Planes()>& read_later)
+                     const std::function<Planes()>& read_later, const std::function<bool()>& scan)
     : transparency_(transparency) {
   if (is_ignored() || (transparency == Transparency::on_black && !is_invisible(first))) return;
-  Planes planes = is_opaque(first) || is_invisible(first) ? read_later() : Planes();
+  Planes planes = read_later && (is_opaque(first) || is_invisible(first)) ? read_later() : Planes();
   planes.push_back(first);
-  if (std::ranges::all_of(planes, is_invisible)) transparency_ = Transparency::ignore;
+  is_unused_ = std::ranges::all_of(planes, is_invisible) && !(scan && scan());
+  if (is_unused_) transparency_ = Transparency::ignore;
   in_all_frames_ = transparency_ == Transparency::keep && !std::ranges::all_of(planes, is_opaque);
 }
 
-void ClipAlpha::apply(Frame& frame) const {
+bool ClipAlpha::apply(Frame& frame, AlphaKind kind) const {
   if (is_ignored() || is_opaque(frame.alpha)) {
     frame.alpha = of_opaque_frame(frame.plane_size());
-  } else if (transparency_ == Transparency::keep) {
-    spread_colors(frame, frame.alpha);
-  } else {
-    for (int channel = 0; channel < 3; ++channel) {
-      float* values = frame.plane(channel);
-      for (const float alpha : frame.alpha) *values++ *= alpha < kLeastOpaque ? alpha : 1;
-    }
-    frame.alpha.clear();
+    return false;
   }
+  if (transparency_ == Transparency::keep) {
+    if (kind == AlphaKind::premultiplied) unpremultiply(frame, frame.alpha);
+    spread_colors(frame, frame.alpha);
+    return false;
+  }
+  for (int channel = 0; channel < 3 && kind != AlphaKind::premultiplied; ++channel) {
+    float* values = frame.plane(channel);
+    for (const float alpha : frame.alpha) *values++ *= alpha < kLeastOpaque ? alpha : 1;
+  }
+  frame.alpha.clear();
+  return true;
 }
 
 std::vector<float> ClipAlpha::of_opaque_frame(std::size_t pixels) const {

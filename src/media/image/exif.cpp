@@ -47,8 +47,9 @@ void set_value(std::string& exif, std::size_t entry, std::uint32_t type, std::ui
 
 }  // namespace
 
-std::uint32_t exif_number(std::string_view exif, std::uint32_t tag) {
-  return value_of(exif, find_entry(exif, number(exif, 4, 4), tag));
+std::uint32_t exif_number(std::string_view exif, std::uint32_t tag, std::uint32_t absent) {
+  const std::size_t entry = find_entry(exif, number(exif, 4, 4), tag);
+  return entry == 0 ? absent : value_of(exif, entry);
 }
 
 Orientation exif_orientation(std::string_view exif) {

@@ -14,9 +14,9 @@ namespace oasis::media {
 /// The most EXIF data that a JPEG file holds, in bytes: one segment, less its 6-byte identifier.
 inline constexpr std::size_t kLargestJpegExif = 65527;
 
-/// The numeric value of a tag in the first IFD of EXIF data, or 0 if it is absent. The data are a
+/// The numeric value of a tag in the first IFD of EXIF data, or else `absent`. The data are a
 /// TIFF structure (https://www.cipa.jp/std/documents/download_e.html?DC-008-Translation-2023-E).
-std::uint32_t exif_number(std::string_view exif, std::uint32_t tag);
+std::uint32_t exif_number(std::string_view exif, std::uint32_t tag, std::uint32_t absent = 0);
 
 /// Returns the rotation and mirroring that make the image upright.
 Orientation exif_orientation(std::string_view exif);

@@ -1,10 +1,12 @@
 #include "media/image/image_folder_reader.h"
 
 #include <regex>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "core/short_list.h"
+#include "media/image/alpha_scan.h"
 #include "media/image/image_header.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_folder.h"
@@ -23,33 +25,20 @@ long long number_in(const std::filesystem::path& path) {
 void apply_format_filter(const std::filesystem::path& folder, const std::string& filter,
                          VideoInfo& info) {
   std::smatch format;
-  if (!std::regex_match(filter, format, std::regex("format=yuv420p(10(le)?)?"))) {
+  if (!std::regex_match(filter, format, std::regex("format=(yuv420p(10(le)?)?|rgb24)"))) {
     throw Error(ExitCode::usage, fmt::format("{} is a folder: filters need a video file, except "
-                                             "format=yuv420p and format=yuv420p10le",
+                                             "format=rgb24, format=yuv420p and format=yuv420p10le",
                                              folder.string()));
   }
-  info.layout = PixelLayout::yuv420;
-  info.bit_depth = format[1].matched ? 10 : 8;
-}
-
-/// Returns the alpha planes of the middle and last images, without those that are unreadable.
-ClipAlpha::Planes alpha_of_later_images(const std::vector<std::filesystem::path>& files) {
-  ClipAlpha::Planes planes;
-  for (const auto& file : {files[files.size() / 2], files.back()}) {
-    try {
-      planes.push_back(read_image(file).frame.alpha);
-    } catch (const Error&) {
-      continue;  // The reader reports the image when it gets there.
-    }
-  }
-  return planes;
+  info.layout = format[1] == "rgb24" ? PixelLayout::rgb : PixelLayout::yuv420;
+  info.bit_depth = format[2].matched ? 10 : 8;
 }
 
 }  // namespace
 
 ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
                                      const ReaderOptions& options)
-    : folder_(folder), files_(pictures_in(folder)) {
+    : folder_(folder), files_(pictures_in(folder)), older_alpha_(options.older_alpha) {
   quiet_ = options.quiet;
   describe(options);
   if (!options.filter.empty()) apply_format_filter(folder, options.filter, info_);
@@ -57,7 +46,7 @@ ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
 }
 
 void ImageFolderReader::describe(const ReaderOptions& options) {
-  const Image first = read_image(files_.front());
+  const Image first = read_image(files_.front(), older_alpha_);
   info_.width = first.frame.width;
   info_.height = first.frame.height;
   info_.bit_depth = first.bit_depth;
@@ -73,11 +62,41 @@ void ImageFolderReader::describe(const ReaderOptions& options) {
   info_.image_folder = true;
   info_.codec_name = "images";
   info_.pixel_format = first.bit_depth > 8 ? "rgb48" : "rgb24";
-  alpha_ = ClipAlpha(options.transparency, first.frame.alpha,
-                     [&] { return alpha_of_later_images(files_); });
+  if (options.filter.empty() || older_alpha_) {
+    judge_alpha(options, first.frame.alpha);
+  } else {  // Every filter that a folder takes drops the alpha channel.
+    info_.filters = options.filter;
+  }
   if (first.has_alpha && options.transparency == Transparency::ignore) {
     warn(fmt::format("{} has transparency, which is dropped", folder_.string()));
   }
+}
+
+std::optional<std::vector<float>> ImageFolderReader::alpha_of(
+    const std::filesystem::path& file) const try {
+  return read_image(file, older_alpha_).frame.alpha;
+} catch (const Error&) {
+  return std::nullopt;  // `next` reports the image when it gets there.
+}
+
+void ImageFolderReader::judge_alpha(const ReaderOptions& options, const std::vector<float>& first) {
+  const auto read_later = [&] {
+    ClipAlpha::Planes planes;
+    for (const auto& file : {files_[files_.size() / 2], files_.back()}) {
+      if (auto alpha = alpha_of(file)) planes.push_back(std::move(*alpha));
+    }
+    return planes;
+  };
+  const auto scan = [&] {
+    auto file = files_.begin();
+    return options.scans_alpha && scan_for_visible_pixel(folder_, info_.frame_count, [&] {
+             std::optional<std::vector<float>> alpha;
+             while (!alpha && file != files_.end()) alpha = alpha_of(*file++);
+             return alpha;
+           });
+  };
+  alpha_ = ClipAlpha(options.transparency, first, read_later, scan);
+  info_.unused_alpha = alpha_.is_unused();
 }
 
 void ImageFolderReader::report_gaps() {
@@ -99,14 +118,17 @@ bool ImageFolderReader::next(Frame& frame) {
   while (position_ < files_.size()) {
     const std::filesystem::path& file = files_[position_];
     try {
-      Image image = read_image(file);
+      Image image = read_image(file, older_alpha_);
       if (image.frame.width != info_.width || image.frame.height != info_.height) {
         throw Error(ExitCode::unreadable_input,
                     fmt::format("{} is {}x{}, the images before it are {}x{}", file.string(),
                                 image.frame.width, image.frame.height, info_.width, info_.height));
       }
       frame = std::move(image.frame);
-      alpha_.apply(frame);
+      const bool composited = alpha_.apply(frame, image.alpha_kind);
+      if (composited && !quiet_ && !std::exchange(told_of_compositing_, true)) {
+        log_compositing(folder_.string());
+      }
       frame.pts = static_cast<std::int64_t>(position_++);
       frame.duration = 1;
       return true;

@@ -150,6 +150,7 @@ void read_tiff(std::istream& file, PictureHeader& header) {
   header.orientation = exif_orientation(tiff);
   header.has_exif = exif_number(tiff, camera) != 0;
   header.tiled = exif_number(tiff, tile_width) != 0;
+  header.alpha_kind = tiff_alpha_kind(tiff);
 
   constexpr std::uint32_t x_resolution = 0x011A, y_resolution = 0x011B, resolution_unit = 0x0128;
   // ResolutionUnit 1 means no unit, and 3 centimetres. The default is inches.

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <string>
 
+#include "media/image/alpha_kind.h"
 #include "media/image/print_resolution.h"
 #include "media/orientation.h"
 #include "oasis/media/rational.h"
@@ -18,6 +19,7 @@ struct PictureHeader {
   std::string exif;         ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
   bool animated = false;    ///< holds several images, as APNG, WebP and AVIF can
   bool tiled = false;       ///< a tiled TIFF, which FFmpeg decodes incorrectly
+  AlphaKind alpha_kind = AlphaKind::straight;
   /// The print resolution before `orientation` is applied; read from JFIF, PNG, TIFF and BMP.
   PrintResolution resolution;
   Rational sample_aspect{1, 1};  ///< before `orientation`; a JFIF or PNG density without a unit

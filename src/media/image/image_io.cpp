@@ -9,10 +9,10 @@
 #include "media/color/hdr_metadata.h"
 #include "media/color/icc_profile.h"
 #include "media/image/alpha.h"
-#include "media/image/photo_reader.h"
-#include "media/image/photo_writer.h"
 #include "media/image/image_bytes.h"
 #include "media/image/image_header.h"
+#include "media/image/photo_reader.h"
+#include "media/image/photo_writer.h"
 #include "media/image/result_image.h"
 #include "oasis/core/error.h"
 
@@ -28,24 +28,27 @@ cv::Mat read_jpeg(const std::filesystem::path& path) {
   return decode_jpeg({std::istreambuf_iterator<char>(file), {}});
 }
 
-Image read_by_ffmpeg(const std::filesystem::path& path) {
+Image read_by_ffmpeg(const std::filesystem::path& path, AlphaKind alpha_kind) {
   Photo photo = read_photo(path, /*as_frame=*/true);
   if (photo.damaged) {
     throw Error(ExitCode::unreadable_input, fmt::format("the image {} is damaged", path.string()));
   }
-  photo.picture.alpha.assign(photo.alpha.plane(0), photo.alpha.plane(1));
-  return {std::move(photo.picture), photo.bit_depth, photo.gray, photo.alpha.width > 0};
+  const bool has_alpha = photo.alpha.width > 0 && alpha_kind != AlphaKind::none;
+  if (has_alpha) photo.picture.alpha.assign(photo.alpha.plane(0), photo.alpha.plane(1));
+  return {std::move(photo.picture), photo.bit_depth, photo.gray, has_alpha, alpha_kind};
 }
 
 }  // namespace
 
-Image read_image(const std::filesystem::path& path) {
+Image read_image(const std::filesystem::path& path, bool older_alpha) {
   const PictureHeader header = read_picture_header(path);
   const std::string oversized = explain_oversized(path, header);
   if (!oversized.empty()) throw Error(ExitCode::unreadable_input, oversized);
   const bool upright = header.orientation.identity();
   const cv::Mat pixels = upright ? read_jpeg(path) : cv::Mat();
-  if (pixels.empty()) return read_by_ffmpeg(path);
+  if (pixels.empty()) {
+    return read_by_ffmpeg(path, older_alpha ? AlphaKind::straight : header.alpha_kind);
+  }
   Image image;
   image.gray = pixels.channels() == 1;
   image.frame.resize(pixels.cols, pixels.rows);
@@ -59,9 +62,9 @@ Image read_image(const std::filesystem::path& path) {
 }
 
 Frame read_on_black(const std::filesystem::path& path) {
-  Frame frame = read_image(path).frame;
-  ClipAlpha(Transparency::on_black, frame.alpha, [] { return ClipAlpha::Planes(); }).apply(frame);
-  return frame;
+  Image image = read_image(path);
+  ClipAlpha(Transparency::on_black, image.frame.alpha).apply(image.frame, image.alpha_kind);
+  return std::move(image.frame);
 }
 
 int jpeg_quality(int crf) { return crf < 0 ? 95 : 100 - crf; }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "media/image/alpha_kind.h"
 #include "media/image/photo_writer.h"
 #include "oasis/media/frame.h"
 #include "oasis/media/video_info.h"
@@ -16,11 +17,12 @@ struct Image {
   int bit_depth = 8;  ///< 8 or 16
   bool gray = false;
   bool has_alpha = false;  ///< whether `frame.alpha` is filled in
+  AlphaKind alpha_kind = AlphaKind::straight;
 };
 
 /// Reads PNG, JPEG, TIFF, BMP, WebP, ..., 8 or 16 bits, exact and upright. Throws `Error`
-/// (`unreadable_input`).
-Image read_image(const std::filesystem::path& path);
+/// (`unreadable_input`). `older_alpha` is as in `ReaderOptions`.
+Image read_image(const std::filesystem::path& path, bool older_alpha = false);
 
 /// Reads an image as a clip of one frame with `Transparency::on_black`.
 Frame read_on_black(const std::filesystem::path& path);

@@ -25,6 +25,7 @@ struct Stored {
   Orientation orientation = {};  ///< the transform that makes the image upright
   std::string exif = {};
   PrintResolution resolution = {};
+  AlphaKind alpha_kind = AlphaKind::straight;
 };
 
 Stored decode_file(const std::filesystem::path& path, bool strict) {
@@ -37,7 +38,8 @@ Stored decode_file(const std::filesystem::path& path, bool strict) {
   PictureHeader header = read_picture_header(path);
   if (header.tiled) return {};
   const PictureKind kind = picture_kind(*image, *stream.codecpar);
-  return {std::move(image), kind, header.orientation, std::move(header.exif), header.resolution};
+  return {std::move(image), kind, header.orientation, std::move(header.exif), header.resolution,
+          header.alpha_kind};
 }
 
 /// Throws `Error` with the cause that `explain_unread` finds, or else with `reason`.
@@ -103,7 +105,7 @@ void set_tags(const PictureKind& kind, AVFrame& image) {
 
 Photo read_photo(const std::filesystem::path& path, bool as_frame) {
   Photo photo;
-  auto [image, kind, orientation, exif, resolution] = decode(path, photo.damaged);
+  auto [image, kind, orientation, exif, resolution, alpha_kind] = decode(path, photo.damaged);
   if (!as_frame) refuse_hdr(path, kind.color);
   photo.bit_depth = kind.bit_depth > 8 ? 16 : 8;
   photo.gray = kind.layout == PixelLayout::gray;
@@ -115,8 +117,10 @@ Photo read_photo(const std::filesystem::path& path, bool as_frame) {
   photo.resolution = resolution;
   set_tags(kind, *image);
   ColorConverter().to_frame(*image, photo.picture);
-  const std::vector<float> alpha = read_alpha(*image);
+  const bool reads_alpha = as_frame || alpha_kind != AlphaKind::none;
+  const std::vector<float> alpha = reads_alpha ? read_alpha(*image) : std::vector<float>();
   if (!alpha.empty()) {
+    if (!as_frame && alpha_kind == AlphaKind::premultiplied) unpremultiply(photo.picture, alpha);
     if (!as_frame) spread_colors(photo.picture, alpha);
     photo.alpha.resize(image->width, image->height);
     for (int i = 0; i < 3; ++i) std::copy(alpha.begin(), alpha.end(), photo.alpha.plane(i));

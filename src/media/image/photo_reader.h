@@ -22,8 +22,9 @@ struct Photo {
   PrintResolution resolution = {};
 };
 
-/// Reads HEIC, AVIF and every image format that FFmpeg decodes. With `as_frame`, transparent pixels
-/// keep their colours and HDR is accepted unconverted. Throws `Error` (`unreadable_input`).
+/// Reads HEIC, AVIF and every image format that FFmpeg decodes. With `as_frame`, the colours and
+/// alpha are returned as stored, whatever their `AlphaKind`, and HDR is accepted unconverted.
+/// Throws `Error` (`unreadable_input`).
 Photo read_photo(const std::filesystem::path& path, bool as_frame = false);
 
 /// Returns only the `Photo::icc` of an image file. Throws `Error` (`unreadable_input`).

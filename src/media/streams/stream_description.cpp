@@ -84,7 +84,8 @@ void StreamReader::describe_pictures(const AVFrame& frame, const PictureKind& ki
   info_.chroma_location = kind.chroma_location;
   info_.color = kind.color;
   const AVCodecID codec = stream_->codecpar->codec_id;
-  info_.has_alpha = kind.has_alpha && (!is_still_codec(codec) || !read_alpha(frame).empty());
+  info_.has_alpha = kind.has_alpha && alpha_kind_ != AlphaKind::none &&
+                    (!is_still_codec(codec) || !read_alpha(frame).empty());
   // PNG's interlacing (Adam7) is only a storage order, and has no fields.
   info_.interlaced = is_interlaced(frame) && codec != AV_CODEC_ID_PNG;
   const char* format = av_get_pix_fmt_name(static_cast<AVPixelFormat>(frame.format));
@@ -227,7 +228,8 @@ std::string StreamReader::preparing_filters() {
 bool StreamReader::would_reveal_hidden_colors(const std::string& filters,
                                               const FrameFilter::Source& source) {
   if (alpha_.is_ignored() || !picture_kind(*picture_, *stream_->codecpar).has_alpha) return false;
-  if (std::regex_search(filters, std::regex("overlay|premultiply|alphaextract|extractplanes"))) {
+  if (asks_for_stored_colors() ||
+      std::regex_search(filters, std::regex("overlay|premultiply|alphaextract|extractplanes"))) {
     return false;
   }
   const FrameHandle copy(av_frame_clone(picture_.get()));
@@ -249,7 +251,10 @@ void StreamReader::set_up_filters() {
                                    decoder_->thread_count};
   complete_tags(decoded_color_);
   if (would_reveal_hidden_colors(prepend_filters(preparing, upright), source)) {
-    preparing = prepend_filters("premultiply=inplace=1", preparing);  // composites on black
+    if (alpha_kind_ != AlphaKind::premultiplied) {
+      preparing = prepend_filters("premultiply=inplace=1", preparing);  // composites on black
+    }
+    tell_of_compositing();
   }
   info_.filters = prepend_filters(prepend_filters(info_.filters, preparing), upright);
   filter_ = std::make_unique<FrameFilter>(prepend_filters(preparing, upright), source);
@@ -287,6 +292,10 @@ void StreamReader::tell_of_colors(const PictureKind& kind) {
     log::info("{}: the colour range is not tagged; assuming {}", path_,
               kind.color.full_range ? "full" : "limited");
   }
+}
+
+void StreamReader::tell_of_compositing() {
+  if (!options_.quiet && !std::exchange(told_of_compositing_, true)) log_compositing(path_);
 }
 
 void StreamReader::tell_of_interlacing() {

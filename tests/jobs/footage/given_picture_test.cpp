@@ -17,6 +17,26 @@ class GivenPicture : public FootageTest {
               "a='255*(lt(X,16)+gte(X,16)*lt(N,2))'\" -frames:v 3");
   }
 
+  /// Writes five gray frames, of which only the second is visible.
+  void make_title(const std::string& name) const {
+    make_clip(name,
+              "-f lavfi -i \"color=s=32x32,format=rgba,geq=r=128:g=128:b=128:a='255*eq(N,1)'\" "
+              "-frames:v 5 -c:v ffv1");
+  }
+
+  /// Makes the journal of `out.mkv` look as if a release with that reader had written it.
+  void set_reader_version(const std::string& version) const {
+    auto journal = nlohmann::json::parse(read_file("out.mkv.part.d/journal.json"));
+    journal["settled"].at("reader") = version;
+    write_file("out.mkv.part.d/journal.json", journal.dump());
+  }
+
+  /// Returns the first value of a video's first frame.
+  float first_value(const std::string& video) const {
+    make_clip("first.png", "-y -i " + video + " -frames:v 1");
+    return image("first.png").rgb.front();
+  }
+
   media::Frame image(const std::string& name) const {
     return media::read_image(folder_ / name).frame;
   }
@@ -31,10 +51,38 @@ TEST_F(GivenPicture, PngFramesKeepAlphaAndOtherOutputsAreOnBlack) {
     EXPECT_EQ(last.alpha.front(), 1);
     EXPECT_EQ(last.alpha.back(), 0);
   }
+  EXPECT_EQ(times_said("composited"), 0) << said();
   ASSERT_EQ(infer("in out.mkv --codec ffv1"), 0) << said();
+  EXPECT_EQ(times_said("composited on black"), 1) << said();
   make_clip("shown/%d.png", "-i out.mkv");
   EXPECT_NEAR(image("shown/3.png").rgb.front(), 0.5, 0.01);
   EXPECT_EQ(image("shown/3.png").rgb.back(), 0);
+}
+
+TEST_F(GivenPicture, ATitleBetweenTheSampledFramesIsTransparent) {
+  make_title("in.mkv");
+  ASSERT_EQ(infer("in.mkv frames/ --frames 3:5"), 0) << said();
+  EXPECT_EQ(stream_entry("frames/000001.png", "pix_fmt"), "rgba");
+  for (const std::string filter : {"", " --filter hqdn3d"}) {
+    ASSERT_EQ(infer("in.mkv out.mkv --codec ffv1 --overwrite" + filter), 0) << said();
+    EXPECT_EQ(times_said("composited on black"), 1) << said();
+    EXPECT_NEAR(first_value("out.mkv"), 0, 0.01);
+  }
+  ASSERT_EQ(infer("- stored.mkv --codec ffv1 --filter format=rgb24 < in.mkv"), 0) << said();
+  EXPECT_EQ(times_said("composited"), 0) << said();
+  EXPECT_NEAR(first_value("stored.mkv"), 0.5, 0.01);
+}
+
+TEST_F(GivenPicture, AJobThatBeganWithoutTheAlphaScanContinuesSo) {
+  make_title("in.mkv");
+  for (const bool is_older : {true, false}) {
+    ASSERT_EQ(infer("in.mkv out.mkv --codec ffv1 --overwrite --plan 1"), 0) << said();
+    if (is_older) set_reader_version("5");
+    for (const std::string step : {"--part 1", "--join"}) {
+      ASSERT_EQ(infer("in.mkv out.mkv --codec ffv1 --overwrite " + step), 0) << said();
+    }
+    EXPECT_NEAR(first_value("out.mkv"), is_older ? 0.5 : 0, 0.01);
+  }
 }
 
 TEST_F(GivenPicture, APipeThatStartsInvisibleMustStaySo) {
@@ -72,9 +120,7 @@ TEST_F(GivenPicture, OnlyFramesWithGapsKeepTheirNames) {
 TEST_F(GivenPicture, AJobOfAnEarlierReleaseContinuesAsItBegan) {
   make_clip("in/%d.png", "-f lavfi -i color=red@0.5:s=32x32,format=rgba,setsar=2 -frames:v 2");
   ASSERT_EQ(infer("in out.mkv --codec ffv1 --plan 1"), 0) << said();
-  auto journal = nlohmann::json::parse(read_file("out.mkv.part.d/journal.json"));
-  journal["settled"].at("reader") = "4";
-  write_file("out.mkv.part.d/journal.json", journal.dump());
+  set_reader_version("4");
   ASSERT_EQ(infer("in out.mkv --codec ffv1 --part 1"), 0) << said();
   EXPECT_EQ(times_said("an earlier version began this job"), 1) << said();
   ASSERT_EQ(infer("in out.mkv --codec ffv1 --join"), 0) << said();

@@ -2,11 +2,14 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "../media_fixture.h"
 #include "media/image/alpha.h"
+#include "media/image/alpha_scan.h"
 #include "media/orientation.h"
 
 namespace oasis::media {
@@ -27,8 +30,9 @@ class TransparentClip : public MediaTest {
   }
 
   static std::vector<Frame> frames_of(const std::string& path, Transparency transparency,
-                                      const std::string& filter = "") {
+                                      const std::string& filter = "", bool scans = false) {
     ReaderOptions options;
+    options.scans_alpha = scans;
     options.filter = filter;
     options.transparency = transparency;
     options.quiet = true;
@@ -70,12 +74,32 @@ TEST_F(TransparentClip, IsCompositedOnBlackOrKeepsItsAlpha) {
 
 TEST_F(TransparentClip, IsCompositedBeforeFiltersThatDropItsAlpha) {
   const std::string path = white("255*(lt(X,16)+gte(X,16)*lt(N,4))", "a.mkv", "-c:v ffv1");
-  const Frame last = frames_of(path, Transparency::on_black, "format=yuv420p").back();
-  EXPECT_NEAR(last.rgb[2], 1, 0.01);
-  EXPECT_NEAR(last.rgb[29], 0, 0.01);
+  for (const std::string filter :
+       {"hqdn3d=0:0:0:0", "format=rgb24|rgba,hqdn3d=0:0:0:0", "noformat=rgb24,hqdn3d=0:0:0:0"}) {
+    const Frame last = frames_of(path, Transparency::on_black, filter).back();
+    EXPECT_NEAR(last.rgb[2], 1, 0.01) << filter;
+    EXPECT_NEAR(last.rgb[29], 0, 0.01) << filter;
+  }
   const std::string on_white = "color=white:s=32x32[b];[b][in]overlay=shortest=1:format=rgb";
   const std::string half = white("128", "half.mkv", "-c:v ffv1");
   EXPECT_NEAR(frames_of(half, Transparency::on_black, on_white).at(0).rgb[0], 1, 0.01);
+}
+
+TEST_F(TransparentClip, ShowsItsStoredColoursAfterAFormatWithoutAlpha) {
+  const std::string left = "255*lt(X,16)", video = white(left, "a.mkv", "-c:v ffv1");
+  const std::string folder = white(left, "frames");
+  for (const auto& [path, filter] : {std::pair{video, "format=rgb24"},
+                                     {video, "null, format=pix_fmts='gray|yuv420p'"},
+                                     {video, "[in]null[a];[a]format=rgb24"},
+                                     {folder, "format=rgb24"},
+                                     {folder, "format=yuv420p"}}) {
+    EXPECT_NEAR(frames_of(path, Transparency::on_black, filter).at(0).rgb[29], 1, 0.01) << filter;
+  }
+  EXPECT_TRUE(frames_of(video, Transparency::keep, "format=rgb24").at(0).alpha.empty());
+  for (const std::string filter :
+       {"format=rgba", "premultiply=inplace=1,format=rgb24", "format=rgb24,colorkey=white"}) {
+    EXPECT_NEAR(frames_of(video, Transparency::on_black, filter).at(0).rgb[29], 0, 0.01) << filter;
+  }
 }
 
 TEST_F(TransparentClip, IsOpaqueFromAnAlphaOf95Percent) {
@@ -103,6 +127,27 @@ TEST_F(TransparentClip, HasAnUnusedAlphaIfItsFirstMiddleAndLastFramesAreZero) {
       EXPECT_FLOAT_EQ(frames.at(shown).rgb[0], 1) << path;
     }
   }
+}
+
+TEST_F(TransparentClip, IsScannedForAVisiblePixelOnlyOnRequest) {
+  for (const std::string codec : {"", "-c:v ffv1 -g 2 -f matroska"}) {
+    const std::string kind = codec.empty() ? "frames" : "video";
+    const std::string title = white("255*eq(N,3)*eq(X,31)*eq(Y,31)", kind + "-title", codec);
+    expect_untouched(title);
+    const std::vector<Frame> frames = frames_of(title, Transparency::on_black, "", /*scans=*/true);
+    EXPECT_EQ(frames.at(0).rgb.back(), 0) << kind;
+    EXPECT_FLOAT_EQ(frames.at(3).rgb.back(), 1) << kind;
+    const std::string capture = white("0", kind + "-capture", codec);
+    EXPECT_FLOAT_EQ(frames_of(capture, Transparency::on_black, "", true).at(0).rgb[0], 1) << kind;
+  }
+}
+
+TEST(AlphaScan, StopsAtAVisiblePixelAndIsNotRepeated) {
+  int planes = 0;
+  const auto next = [&] { return std::optional(std::vector{0.0F, ++planes == 3 ? 0.01F : 0.0F}); };
+  EXPECT_TRUE(scan_for_visible_pixel("endless clip", 0, next));
+  EXPECT_TRUE(scan_for_visible_pixel("endless clip", 0, next));
+  EXPECT_EQ(planes, 3);
 }
 
 TEST_F(TransparentClip, ThatFadesOutHasAlphaInAllFrames) {

@@ -1,0 +1,17 @@
+#include "media/image/alpha_kind.h"
+
+#include "media/image/exif.h"
+
+namespace oasis::media {
+
+AlphaKind tiff_alpha_kind(std::string_view tiff) {
+  constexpr std::uint32_t extra_samples = 338, unspecified = 0, associated = 1, unassociated = 2;
+  constexpr std::uint32_t photometric = 262, cmyk = 5;
+  const std::uint32_t stated = exif_number(tiff, extra_samples, /*absent=*/unassociated);
+  if (stated == unspecified) return AlphaKind::none;
+  // In CMYK the inks are premultiplied, and so the RGB values that FFmpeg makes of them are not.
+  const bool premultiplied = stated == associated && exif_number(tiff, photometric) != cmyk;
+  return premultiplied ? AlphaKind::premultiplied : AlphaKind::straight;
+}
+
+}  // namespace oasis::media
