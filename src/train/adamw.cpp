@@ -60,6 +60,9 @@ void write_overlap(const at::Tensor& parameter, const Overlap& overlap, const at
   if (!dense.is_same(parameter)) parameter.copy_(dense);
 }
 
+/// The key that marks a shard whose EMA warms up.
+constexpr const char* kEmaWarmsUp = "ema_warms_up";
+
 std::string updates_key(const std::string& parameter) {
   return "updates." + as_recorded(parameter);
 }
@@ -202,6 +205,12 @@ std::int64_t AdamW::updates_of_owner(std::size_t parameter) const {
   return rules_[parameter].of_critic ? critic_updates_ : updates_;
 }
 
+double AdamW::ema_decay_at(std::int64_t update) const {
+  const double limit = options_.ema_decay.value_or(0);
+  const auto n = static_cast<double>(update);
+  return ema_warms_up_ ? std::min(limit, n / (n + 10)) : limit;
+}
+
 bool AdamW::takes(const at::Tensor& gradient) const {
   const at::NoGradGuard no_grad;
   drop_unused(gradient, options_.next_model_step(steps_));
@@ -289,7 +298,14 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, std::int64_
   store("exp_avg_sq", window, exp_avg_sq);
   if (options_.ema_decay) {
     const at::Tensor ema = fetch("ema", window);
-    ema.slice(0, first_moved).lerp_(master.slice(0, first_moved), 1.0 - *options_.ema_decay);
+    const auto average = [&](std::int64_t from, std::int64_t to, double decay) {
+      if (from < to) ema.slice(0, from, to).lerp_(master.slice(0, from, to), 1.0 - decay);
+    };
+    const double of_model = ema_decay_at(updates_), of_critic = ema_decay_at(critic_updates_);
+    // Equal decays take a single call, because splitting the range could change the rounding.
+    const std::int64_t boundary = of_model == of_critic ? window.count : critic_first;
+    average(first_moved, boundary, of_model);
+    average(boundary, window.count, of_critic);
     store("ema", window, ema);
   }
   publish(window, master);
@@ -364,6 +380,7 @@ checkpoint::StateDict AdamW::gather(const std::string& what, bool everywhere) co
 checkpoint::StateDict AdamW::shard() const {
   checkpoint::StateDict piece = pieces_;
   piece.emplace("updates", at::tensor(updates_, at::kLong));
+  if (options_.ema_decay && ema_warms_up_) piece[kEmaWarmsUp] = at::tensor(1, at::kLong);
   if (critic_updates_ != updates_) piece["critic_updates"] = at::tensor(critic_updates_, at::kLong);
   for (std::size_t i = 0; i < parameters_.size(); ++i) {
     if (own_updates_[i] == updates_of_owner(i)) continue;
@@ -402,6 +419,7 @@ void AdamW::restore(const std::vector<checkpoint::StateDict>& pieces, std::int64
     }
   }
   mend_average();
+  ema_warms_up_ = pieces.front().contains(kEmaWarmsUp);
   updates_ = pieces.front().at("updates").item<std::int64_t>();
   const auto saved_count = [&first = pieces.front()](const std::string& key, std::int64_t absent) {
     return first.contains(key) ? first.at(key).item<std::int64_t>() : absent;

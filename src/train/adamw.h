@@ -59,7 +59,9 @@ struct AdamWOptions {
   double eps = 1e-8;                    ///< added outside the root, after the bias correction
   double weight_decay = 1e-2;           ///< decoupled, before the step
   std::optional<double> max_grad_norm;  ///< clips the norm over all parameters
-  std::optional<double> ema_decay;      ///< keeps an exponential moving average
+  /// Keeps an exponential moving average. Its decay at update n, counted from 1, is
+  /// min(`ema_decay`, n / (n + 10)). The model and the critic each count their own updates.
+  std::optional<double> ema_decay;
   RateSchedule rate;
   double muon_rate = 0;                ///< replaces `rate.base` for Muon's matrices; 0: no Muon
   std::optional<double> adapter_rate;  ///< replaces `rate.base` for the parameters "adapter.*"
@@ -147,6 +149,7 @@ class AdamW {
   /// This rank's piece of a checkpoint: those four, and "updates" (AdamW steps really made). With
   /// the number of steps they restore this object. "critic_updates" is added if that count differs,
   /// and "updates.NAME" for each parameter that has missed updates while it was paused.
+  /// "ema_warms_up" is absent in runs that a release up to 0.15.0 began: their decay is constant.
   checkpoint::StateDict shard() const;
   /// The inverse of `shard()` for any number of ranks: `pieces` are those of all ranks that saved,
   /// in order. Writes the parameters too. A moving average that is not finite somewhere, and would
@@ -183,6 +186,8 @@ class AdamW {
   void drop_unused(const at::Tensor& gradient, std::int64_t k) const;
   /// The updates of the model, or of the critic, whichever this parameter belongs to.
   std::int64_t updates_of_owner(std::size_t parameter) const;
+  /// The EMA's decay at this update of the model or the critic, counted from 1.
+  double ema_decay_at(std::int64_t update) const;
   /// Applies step k of AdamW or Muon to `window`. `gradient` is this rank's whole shard.
   void update(const Window& window, const at::Tensor& gradient, std::int64_t k,
               const DeviceCounts& counts, const std::set<std::size_t>& unused);
@@ -211,6 +216,7 @@ class AdamW {
   std::int64_t steps_ = 0;
   std::int64_t updates_ = 0;
   std::int64_t critic_updates_ = 0;
+  bool ema_warms_up_ = true;
   std::vector<std::int64_t> own_updates_;  ///< of each parameter, for its bias correction
   checkpoint::StateDict pieces_;  ///< [shard] each
 };

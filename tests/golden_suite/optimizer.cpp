@@ -73,7 +73,8 @@ std::vector<at::Tensor> gradients_of(const Fixture& fixture,
   return gradients;
 }
 
-/// Starts the moving average at these values.
+/// Starts the moving average at these values. The state is that of release 0.15.0, which has the
+/// fixtures' constant decay.
 void set_average(train::AdamW& optimizer, const train::AdamW::Parameters& parameters,
                  const checkpoint::StateDict& ema) {
   std::vector<at::Tensor> values, averages;

@@ -64,14 +64,31 @@ TEST(AdamW, AgreesWithTorchsOwn) {
   }
 }
 
-TEST(AdamW, TheMovingAverageForgetsItsStartAsSaid) {
-  const AdamW::Parameters parameters = {{"b", at::zeros({4})}};
-  AdamW optimizer = optimizer_for(parameters, some_options());
-  checkpoint::StateDict start = optimizer.shard();
-  start["ema"] = at::ones({4});
-  optimizer.restore({start}, 0);
-  for (int step = 0; step < 20; ++step) optimizer.step(at::zeros({4}));  // nothing else moves
-  EXPECT_NEAR(optimizer.gather("ema").at("b")[0].item<double>(), std::pow(0.9, 20), 1e-6);
+/// Returns the fraction of its start that the EMA keeps after these gradients, none of which may
+/// move the weight. Each step is taken by a new optimizer that resumes from the previous one.
+double ema_after(const std::vector<double>& gradients, double decay, bool is_of_0_15_0 = false) {
+  const AdamW::Parameters parameters = {{"b", at::zeros({1})}};
+  AdamWOptions options;
+  options.ema_decay = decay;
+  checkpoint::StateDict state = optimizer_for(parameters, options).shard();
+  state["ema"] = at::ones({1});
+  if (is_of_0_15_0) state.erase("ema_warms_up");
+  for (std::int64_t step = 0; const double gradient : gradients) {
+    AdamW optimizer = optimizer_for(parameters, options);
+    optimizer.restore({state}, step++);
+    optimizer.step(at::full({1}, gradient));
+    state = optimizer.shard();
+  }
+  return state.at("ema").item<double>();
+}
+
+TEST(AdamW, TheEmaWarmsUpToItsDecayOverTheAppliedUpdates) {
+  EXPECT_NEAR(ema_after({0}, 0.2) / (1.0 / 11), 1, 1e-5);
+  EXPECT_NEAR(ema_after({0, NAN, 0, 0, 0}, 0.2) / (1.0 / 11 * 2 / 12 * 0.2 * 0.2), 1, 1e-5);
+}
+
+TEST(AdamW, TheEmaOfAnEarlierReleaseKeepsItsDecayThroughEveryResume) {
+  EXPECT_NEAR(ema_after({0, 0, 0}, 0.9, /*is_of_0_15_0=*/true), 0.9 * 0.9 * 0.9, 1e-6);
 }
 
 TEST(AdamW, ANonFiniteGradientChangesNothing) {

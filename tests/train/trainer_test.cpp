@@ -145,22 +145,6 @@ TEST(TrainingLossTest, SumsAreMeansTimesTheElementsOfASample) {
   EXPECT_NEAR(total(), 3 * 5 * 16 * 16 * mean, 1e-3 * total());
 }
 
-TEST_F(TrainerTest, WarnsOfAMovingAverageThatRemembersTheStart) {
-  TrainConfig run = config("slow", 2);
-  ::testing::internal::CaptureStderr();
-  train(run, false);
-  const std::string slow = ::testing::internal::GetCapturedStderr();
-  EXPECT_NE(slow.find("after 2 steps the EMA (optimizer.ema: 0.9) will still be 81%"),
-            std::string::npos)
-      << slow;
-  run = config("fast", 2);
-  run.optimizer.ema_decay = 0.3;
-  ::testing::internal::CaptureStderr();
-  train(run, false);
-  const std::string fast = ::testing::internal::GetCapturedStderr();
-  EXPECT_EQ(fast.find("EMA"), std::string::npos) << fast;
-}
-
 TEST_F(TrainerTest, ResumingGivesTheSameBits) {
   const auto with_all_that_is_drawn = [this](const std::string& output, std::int64_t steps) {
     TrainConfig run = config(output, steps);

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
 #include "oasis/core/log.h"
@@ -43,15 +42,6 @@ ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
 }  // namespace
 
 void Reporter::begin(std::int64_t step, const LogFilter& will_repeat) {
-  const double decay = config_.optimizer.ema_decay.value_or(0);
-  const auto updates = config_.steps / config_.optimizer.critic.value_or(CriticOptions()).updates;
-  const double initial = std::pow(decay, static_cast<double>(updates));
-  if (decay > 0 && initial >= 0.1) {
-    log::warn(
-        "after {} steps the EMA (optimizer.ema: {}) will still be {:.0f}% the initial weights: use "
-        "a smaller decay, or 'ema: off'",
-        config_.steps, decay, 100 * initial);
-  }
   if (config_.optimizer.muon_rate > 0) {
     log::info("learning rates: {}; Muon trains the matrices, and AdamW the other parameters",
               describe_rates(config_.optimizer));

@@ -2,6 +2,8 @@
 #include <torch/nn/utils/clip_grad.h>
 #include <torch/optim/adamw.h>
 
+#include <algorithm>
+
 #include "on_ranks.h"
 #include "support/error_of.h"
 #include "toy_run.h"
@@ -29,12 +31,12 @@ class Critic : public ToyRun {
     return with_terms({std::make_shared<ToyCritic>("critic", toy_weight(2, 7), loss)});
   }
 
-  /// Returns the model, its EMA and the critic after twelve steps of LibTorch's own optimizers.
+  /// Returns the model, the critic and their EMAs after twelve steps of LibTorch's own optimizers.
   static at::Tensor reference() {
     const at::Tensor model = toy_weight(3, 3), critic = toy_weight(2, 7),
-                     ema = model.detach().clone();
+                     ema = model.detach().clone(), critic_ema = critic.detach().clone();
     torch::optim::AdamW of_model(std::vector{model}), of_critic(std::vector{critic});
-    for (int step = 0; step < 12; ++step) {
+    for (int step = 0, model_updates = 0; step < 12; ++step) {
       const auto update = [step](torch::optim::AdamW& optimizer, const at::Tensor& weight,
                                  double lr) {
         optimizer.param_groups()[0].options().set_lr(lr * (1 - step / 12.0));
@@ -44,18 +46,20 @@ class Critic : public ToyRun {
         optimizer.step();
       };
       update(of_critic, critic, 0.05);
+      critic_ema.lerp_(critic.detach(), std::max(0.5, 10.0 / (step + 11)));
       if (step % 3 != 2) continue;
       update(of_model, model, 0.01);
-      ema.lerp_(model.detach(), 0.5);
+      ema.lerp_(model.detach(), 10.0 / (++model_updates + 10));
     }
-    return at::cat({model.flatten(), ema.flatten(), critic.flatten()}).detach();
+    return at::cat({model.flatten(), ema.flatten(), critic.flatten(), critic_ema.flatten()})
+        .detach();
   }
 
   static at::Tensor result_of(const AdamW& optimizer) {
     const auto master = optimizer.gather("master"), ema = optimizer.gather("ema");
     if (master.empty()) return {};
     return at::cat({master.at("toy.weight").flatten(), ema.at("toy.weight").flatten(),
-                    master.at("critic.weight").flatten()});
+                    master.at("critic.weight").flatten(), ema.at("critic.weight").flatten()});
   }
 
   std::vector<std::int64_t> saved_steps() const {

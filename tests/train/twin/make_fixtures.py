@@ -34,7 +34,7 @@ Tensors = dict[str, Tensor]
 HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
 TEXT_DIM, TEXT_LENGTH, TIMESTEP, SIGMA = 16, 512, 799.0, 0.799
 LOSS_WEIGHTS = {"latent": 1.0, "pixel": 1.0, "lpips": 1.0, "warp": 0.1, "frame_difference": 0.5}
-WARMUP, EMA_DECAY = 2, 0.8
+WARMUP, EMA_DECAY = 2, 0.4  # The EMA's warm-up reaches this decay at the seventh update.
 MILESTONES, GAMMA = [6, 9], 0.5
 PROJECTOR_FACTOR, FFN_START = 10, 4
 RECIPE = {  # the same settings as keys of OASIS
@@ -187,8 +187,9 @@ def train(case: Case, autocast: bool) -> Tensors:
         row["grad_norm"] = torch.nn.utils.clip_grad_norm_(weights.values(), 1.0).item()
         optimizer.step()
         schedule.step()
+        decay = min(EMA_DECAY, (step + 1) / (step + 11))
         for name, weight in weights.items():
-            ema[name].lerp_(weight.detach(), 1 - EMA_DECAY)
+            ema[name].lerp_(weight.detach(), 1 - decay)
         rows.append(row)
         print(*(f"{name} {value:.6f}" for name, value in row.items()), flush=True)
     result = {f"curve.{name}": torch.tensor([row[name] for row in rows]) for name in rows[0]}
