@@ -165,6 +165,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                {"config", state.config}};
   if (!state.degradation_settings.empty())
     json["degradation_settings"] = state.degradation_settings;
+  if (state.astray) json["astray"] = true;
   if (!state.settings.empty()) json["settings"] = state.settings;
   if (!state.training_set.empty()) json["training_set"] = state.training_set;
   if (!state.adapter.empty()) json["adapter"] = state.adapter;
@@ -212,6 +213,7 @@ TrainingState read_state(const fs::path& folder) {
     state.skipped = json.at("skipped");
     state.best_score = number("best_score", state.best_score);
     state.best_gain = number("best_gain", state.best_gain);
+    state.astray = json.value("astray", false);
     state.best_metric = json.value("best_metric", state.best_metric);
     state.seconds = json.at("seconds");
     state.config = json.at("config");

@@ -74,6 +74,7 @@ struct TrainingState {
   /// The value in use of each configuration key. Empty in checkpoints of releases up to 0.15.0.
   std::map<std::string, std::string> settings = {};
   std::string training_set = {};  ///< see `DataConfig::identity`
+  bool astray = false;            ///< whether the run seemed to be diverging; see `RunHealth`
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

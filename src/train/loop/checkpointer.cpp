@@ -35,7 +35,8 @@ void Checkpointer::continue_from(const TrainingState& state) {
   resumed_at_ = last_judged_ = state.step;
   unproved_.clear();
   if (resumed_at_ > 0) add_checkpoint(state);
-  health_ = RunHealth(config_.stop_after_skipped, resumed_at_, state.best_gain);
+  health_ = RunHealth(config_.stop_after_skipped, resumed_at_, state.best_gain, state.astray);
+  if (state.astray) warn_of_collapse(resumed_at_);
   if (config_.is_latent_only()) health_.expect_sparse_gains();
 }
 
@@ -57,7 +58,11 @@ void Checkpointer::judge(std::int64_t step, bool finite, std::optional<double> g
   // The PSNR gain over bicubic has collapsed in the last `kWindow` measurements. Pending
   // checkpoints from before those steps must never be marked as good, even if the run recovers.
   std::erase_if(unproved_, [&](std::int64_t saved) { return saved + RunHealth::kWindow <= step; });
-  if (had_collapsed || comm_.rank() != 0) return;
+  if (!had_collapsed) warn_of_collapse(step);
+}
+
+void Checkpointer::warn_of_collapse(std::int64_t step) const {
+  if (comm_.rank() != 0) return;
   log::warn(
       "step {}: the gain over bicubic has fallen by more than 10 dB from its best, {:+.1f} dB: "
       "the run seems to be diverging; lower {}",
@@ -76,6 +81,7 @@ bool Checkpointer::is_due(std::int64_t step, bool requested) {
 
 void Checkpointer::save(TrainingState state, checkpoint::StateDict shard, bool is_last) {
   state.best_gain = health_.best_gain();
+  state.astray = health_.astray();
   state.composition = composition_.current();
   state.shards = {std::move(shard)};
   // Choose which checkpoints to keep. Until one is marked as good, an older one stays as a fallback

@@ -28,6 +28,9 @@ class Checkpointer {
   void judge(std::int64_t step, bool finite, std::optional<double> gain_db);
   /// Whether a checkpoint may be saved now, which requires that the last gradient was finite.
   bool may_save() const { return !health_.skipping(); }
+  /// Whether quality has collapsed (`RunHealth::astray`), so that the last good checkpoint must
+  /// stay.
+  bool is_astray() const { return health_.astray(); }
   /// Whether the divergence check needs the PSNR gain over bicubic upscaling at `step`, even if
   /// measuring it costs an extra decoder pass.
   bool needs_gain(std::int64_t step) const;
@@ -42,10 +45,13 @@ class Checkpointer {
   /// `oasis::Error` if that step could not be saved.
   void confirm_stop(std::int64_t step) const;
 
+  RoomMaker& room_maker() { return folder_.room_maker(); }
+
  private:
   /// Adds a checkpoint that was just saved or loaded to those that wait to be marked as good, and
   /// copies its configuration to run.json.
   void add_checkpoint(const TrainingState& state);
+  void warn_of_collapse(std::int64_t step) const;
   [[noreturn]] void end_diverged() const;
 
   const TrainConfig& config_;

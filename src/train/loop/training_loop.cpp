@@ -91,7 +91,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       comm_(std::move(comm)),
       on_step_(extensions.on_step),
       training_(config_, std::move(source), device, comm_, extensions),
-      validator_(config_, *comm_, std::move(validation), std::move(test_sets)) {
+      validator_(config_, *comm_, checkpointer_, std::move(validation), std::move(test_sets)) {
   // Record which model the run starts from. `start` can be a checkpoint here only in a dry run,
   // which saves nothing and so needs no record.
   if (!config_.start.empty() && !catalogue::model_at(config_.start).checkpoint) {
@@ -247,8 +247,8 @@ void Trainer::Loop::end(bool was_stopped) {
   if (was_stopped) {
     checkpointer_.confirm_stop(state_.step);
   } else if (!keeps_result() &&
-             !write_model(config_.output / "model", training_, config_, *comm_, state_.step,
-                          std::nullopt, config_.output / kCriticFile)) {
+             !write_model(config_.output / "model", training_, checkpointer_, config_, *comm_,
+                          state_.step, std::nullopt, config_.output / kCriticFile)) {
     throw Error(
         "the finished model could not be written: see the warning above, then run again with "
         "--resume auto");

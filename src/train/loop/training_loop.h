@@ -64,8 +64,8 @@ class Trainer::Loop {
   std::shared_ptr<Comm> comm_;
   std::function<void(StepInfo&)> on_step_;
   TrainStep training_;
-  Validator validator_;
   Checkpointer checkpointer_{config_, *comm_, training_.composition()};
+  Validator validator_;
   Reporter reporter_{config_, comm_->world(), training_.can_repeat()};
   TrainingState state_;
   bool has_unsaved_steps_ = false;

@@ -22,10 +22,11 @@
 
 namespace oasis::train {
 
-Validator::Validator(const TrainConfig& config, Comm& comm, Validation validation,
-                     std::shared_ptr<TestSets> test_sets)
+Validator::Validator(const TrainConfig& config, Comm& comm, Checkpointer& checkpointer,
+                     Validation validation, std::shared_ptr<TestSets> test_sets)
     : config_(config),
       comm_(comm),
+      checkpointer_(checkpointer),
       validation_(std::move(validation)),
       test_sets_(std::move(test_sets)),
       metric_(config.best.stored_name()) {}
@@ -178,7 +179,7 @@ void Validator::update_best(TrainStep& training, std::int64_t step, bool compete
   const std::optional<ModelScore> latest = selecting_history().latest;
   const bool is_best = comm_.rank() == 0 && competes && latest && make_way_for(*latest);
   if (comm_.all_gather(is_best ? 1 : 0).front() == 1) {
-    write_model(best_, training, config_, comm_, step, latest);
+    write_model(best_, training, checkpointer_, config_, comm_, step, latest);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "train/loop/checkpointer.h"
 #include "train/loop/reporter.h"
 #include "train/loop/test_sets.h"
 #include "train/run/advice.h"
@@ -28,8 +29,8 @@ class Validator {
  public:
   /// `validation` is empty if the run does not validate. `test_sets` is null unless the run has an
   /// `evaluation:` section.
-  Validator(const TrainConfig& config, Comm& comm, Validation validation,
-            std::shared_ptr<TestSets> test_sets);
+  Validator(const TrainConfig& config, Comm& comm, Checkpointer& checkpointer,
+            Validation validation, std::shared_ptr<TestSets> test_sets);
 
   /// Restores the validation history from a checkpoint's `state`. A checkpoint of an earlier
   /// release has no history, so it is rebuilt from the run's log and added to `state`.
@@ -85,6 +86,7 @@ class Validator {
 
   const TrainConfig& config_;
   Comm& comm_;
+  Checkpointer& checkpointer_;
   Validation validation_;
   std::shared_ptr<TestSets> test_sets_;
   std::string metric_;

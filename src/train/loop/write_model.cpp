@@ -42,8 +42,9 @@ std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
 }  // namespace
 
 bool write_model(const std::filesystem::path& folder, TrainStep& training,
-                 const TrainConfig& config, Comm& comm, std::int64_t step,
-                 const std::optional<ModelScore>& score, const std::filesystem::path& critic_file) {
+                 Checkpointer& checkpointer, const TrainConfig& config, Comm& comm,
+                 std::int64_t step, const std::optional<ModelScore>& score,
+                 const std::filesystem::path& critic_file) {
   checkpoint::StateDict of_losses = training.optimizer().gather("master");
   checkpoint::StateDict ema_of_losses = training.optimizer().gather("ema");
   checkpoint::StateDict master, ema;
@@ -83,14 +84,18 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
   };
   std::size_t shard_bytes = 0;
   for (const auto& item : training.optimizer().shard()) shard_bytes += item.second.nbytes();
+  const bool is_final = !critic_file.empty();
   const RoomNeed need{
       .output = config.output,
       .target = folder,
       .bytes = model_bytes(config, static_cast<std::int64_t>(shard_bytes) * comm.world()),
       .step = step,
-      .may_delete_good = step >= config.steps || !critic_file.empty()};
+      .may_delete_good = (step >= config.steps || is_final) && !checkpointer.is_astray()};
+  // The final model may make room even if that has not helped an earlier save.
+  RoomMaker own;
+  RoomMaker& room_maker = is_final ? own : checkpointer.room_maker();
   const std::string problem =
-      write_making_room(need, comm, [&](const WriteAttempt& attempt) { return attempt(write); });
+      room_maker.write(need, comm, [&](const WriteAttempt& attempt) { return attempt(write); });
   if (!problem.empty()) log::warn("{}: cannot be written ({})", folder.string(), problem);
   return comm.all_gather(problem.empty() ? 1 : 0).front() == 1;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "train/loop/checkpointer.h"
 #include "train/loop/train_step.h"
 #include "trainable/run_facts.h"
 
@@ -10,8 +11,8 @@ namespace oasis::train {
 /// is the run's final one, and the parameters of the losses (such as a discriminator's) are saved
 /// there. Makes room on a full disk. On failure, logs a warning and returns false on all ranks.
 bool write_model(const std::filesystem::path& folder, TrainStep& training,
-                 const TrainConfig& config, Comm& comm, std::int64_t step,
-                 const std::optional<ModelScore>& score = {},
+                 Checkpointer& checkpointer, const TrainConfig& config, Comm& comm,
+                 std::int64_t step, const std::optional<ModelScore>& score = {},
                  const std::filesystem::path& critic_file = {});
 
 }  // namespace oasis::train

@@ -87,8 +87,7 @@ fs::path CheckpointFolder::path_of(std::int64_t step) const {
   return folder_ / checkpoint_name(step);
 }
 
-bool CheckpointFolder::save(const TrainingState& state, const Retention& retention,
-                            Comm& comm) const {
+bool CheckpointFolder::save(const TrainingState& state, const Retention& retention, Comm& comm) {
   const bool leads = comm.rank() == 0;
   if (leads) prune(retention, state.step, state.step - 1);
   std::int64_t own_bytes = 0;
@@ -100,7 +99,7 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
                 .step = state.step - 1,
                 .may_delete_good = retention.may_delete_good};
   for (const std::int64_t bytes : comm.all_gather(own_bytes)) need.bytes += bytes;
-  const std::string problem = write_making_room(
+  const std::string problem = room_maker_.write(
       need, comm, [&](const WriteAttempt& attempt) { return try_save(state, comm, attempt); });
   const auto failed = first_rank(comm, !problem.empty());
   if (failed == comm.rank()) {
@@ -109,6 +108,7 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
         "will be attempted as scheduled",
         state.step, problem);
   }
+  if (!failed) room_maker_.reset();
   if (leads && !failed) prune(retention, state.step, state.step);
   comm.barrier();
   return !failed;

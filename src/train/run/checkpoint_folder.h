@@ -32,8 +32,10 @@ class CheckpointFolder {
 
   /// Every rank gives its own piece as the only shard of `state`; rank 0 writes the rest, renames,
   /// and removes `surplus_checkpoints` before and after. If a rank cannot write its part, even
-  /// after `write_making_room`, it warns, and all ranks return false.
-  bool save(const TrainingState& state, const Retention& retention, Comm& comm) const;
+  /// after making room, it warns, and all ranks return false.
+  bool save(const TrainingState& state, const Retention& retention, Comm& comm);
+  /// What makes room for these checkpoints. Other writes during training share it.
+  RoomMaker& room_maker() { return room_maker_; }
 
   /// Returns the folders that may be deleted on a full disk, in that order: the diverged and
   /// damaged ones, then the `expendable_checkpoints` up to `step`.
@@ -71,6 +73,7 @@ class CheckpointFolder {
   void tell_passed_over(std::int64_t chosen) const;
   std::filesystem::path path_of(std::int64_t step) const;
   std::filesystem::path folder_;
+  RoomMaker room_maker_;
 };
 
 }  // namespace oasis::train

@@ -15,7 +15,9 @@
 #include "oasis/core/log.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
+#include "trainable/run_record.h"
 #ifdef OASIS_WITH_MEDIA
+#include "infer/run/fingerprint.h"
 #include "media/result_mark.h"
 #endif
 
@@ -49,7 +51,24 @@ std::int64_t bytes_freed(const fs::path& path, const fs::path& disk) {
   return bytes;
 }
 
-/// Deletes the clips in `evaluation/SET/` that bear the mark of an unmodified upscaled output.
+#ifdef OASIS_WITH_MEDIA
+/// Whether the run's evaluation wrote `file`, which lies below its folder `evaluation`.
+bool is_clip_of_the_run(const fs::path& file, const fs::path& evaluation) {
+  if (file.extension() != ".mkv" || file.parent_path() == evaluation) return false;
+  // The run writes only into bicubic/ and its test sets' folders. A set has bicubic's scores even
+  // if there was no room for its own.
+  const std::string folder = *file.lexically_relative(evaluation).begin();
+  std::error_code error;
+  const bool is_set = exists(evaluation / (folder + ".json"), error) ||
+                      exists(evaluation / kBicubicScores / (folder + ".json"), error);
+  if (!is_set && folder != kBicubicScores) return false;
+  // An edited clip has no mark. Those of oasis-infer and oasis-eval record the settings of a stored
+  // model, whereas a run evaluates the model in its memory.
+  const std::string mark = media::stored_fingerprint(file);
+  return !mark.empty() && infer::settings_of_mark(mark).empty();
+}
+#endif
+
 bool delete_upscaled_clips(const RoomNeed& need, [[maybe_unused]] const fs::path& disk) {
   const fs::path folder = need.output / "evaluation";
   std::int64_t freed = 0;
@@ -57,11 +76,9 @@ bool delete_upscaled_clips(const RoomNeed& need, [[maybe_unused]] const fs::path
   std::error_code error, stuck;
   for (fs::recursive_directory_iterator item(folder, error), end; !error && item != end;
        item.increment(error)) {
-    if (item.depth() == 0 || item->path().extension() != ".mkv") continue;
+    if (!is_clip_of_the_run(*item, folder)) continue;
     const std::int64_t bytes = bytes_freed(*item, disk);
-    if (bytes > 0 && !media::stored_fingerprint(*item).empty() && fs::remove(*item, stuck)) {
-      freed += bytes;
-    }
+    if (bytes > 0 && fs::remove(*item, stuck)) freed += bytes;
   }
 #endif
   if (freed == 0) return false;
@@ -100,8 +117,8 @@ bool delete_old_checkpoints(const RoomNeed& need, const fs::path& disk) {
 
 }  // namespace
 
-std::string write_making_room(const RoomNeed& need, Comm& comm,
-                              const std::function<std::string(const WriteAttempt&)>& write) {
+std::string RoomMaker::write(const RoomNeed& need, Comm& comm,
+                             const std::function<std::string(const WriteAttempt&)>& write) {
   // A second round makes up for a low estimate. More rounds could delete all checkpoints in vain,
   // as when another program takes each byte that becomes free.
   for (int rounds_left = 2;;) {
@@ -114,9 +131,18 @@ std::string write_making_room(const RoomNeed& need, Comm& comm,
     std::error_code error;
     fs::path disk = fs::absolute(need.target);
     while (!exists(disk, error) && disk.has_relative_path()) disk = disk.parent_path();
-    const bool made_room =
-        comm.rank() == 0 && (delete_upscaled_clips(need, disk) ||
-                             (rounds_left-- > 0 && delete_old_checkpoints(need, disk)));
+    bool made_room = false;
+    if (comm.rank() == 0 && !has_given_up_) {
+      if (delete_upscaled_clips(need, disk)) {
+        made_room = true;
+      } else if (rounds_left-- > 0) {
+        made_room = delete_old_checkpoints(need, disk);
+      } else {
+        has_given_up_ = true;
+        log::warn("deleting checkpoints made no room for {}: check the disk and your quota",
+                  need.target.string());
+      }
+    }
     if (comm.all_gather(made_room ? 1 : 0).front() == 0) return problem;
   }
 }

@@ -17,18 +17,29 @@ struct RoomNeed {
   std::int64_t bytes = 0;  ///< its estimated size; with 0, no checkpoint is deleted
   std::int64_t step = 0;   ///< the last step at which the run may have saved a checkpoint
   /// Whether the newest good checkpoint may be deleted too. It must stay while training continues,
-  /// because `--resume` returns to it after a divergence.
+  /// because `--resume` returns to it after a divergence, and if the run seems to be diverging.
   bool may_delete_good = false;
 };
 
 /// Runs `work`, and returns its `failure_of`.
 using WriteAttempt = std::function<std::string(const std::function<void()>& work)>;
 
-/// Calls `write`, which does its work through `attempt`, and returns this rank's error message or
-/// an empty string. If any rank lacked disk space or quota, deletes the run's upscaled test clips,
-/// or else its oldest checkpoints if that frees enough, and calls `write` again. Returns the last
-/// result. All ranks must call this.
-std::string write_making_room(const RoomNeed& need, Comm& comm,
-                              const std::function<std::string(const WriteAttempt& attempt)>& write);
+/// Deletes a run's own files to make room for its writes. If a write fails despite all rounds of
+/// deleting, as under an expired quota, the object deletes nothing more until it is `reset`.
+class RoomMaker {
+ public:
+  /// Calls `write`, which does its work through `attempt`, and returns this rank's error message or
+  /// an empty string. If any rank lacked disk space or quota, deletes the run's upscaled test
+  /// clips, or else its oldest checkpoints if that frees enough, and calls `write` again. Returns
+  /// the last result. All ranks must call this.
+  std::string write(const RoomNeed& need, Comm& comm,
+                    const std::function<std::string(const WriteAttempt& attempt)>& write);
+
+  /// Allows deleting again. Call this when a checkpoint has been saved.
+  void reset() { has_given_up_ = false; }
+
+ private:
+  bool has_given_up_ = false;  ///< known only to rank 0, which does the deleting
+};
 
 }  // namespace oasis::train

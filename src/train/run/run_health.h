@@ -15,10 +15,12 @@ class RunHealth {
  public:
   /// A run has diverged after `patience` consecutive steps without a finite gradient. A checkpoint
   /// has proved good once `patience` consecutive healthy steps have followed it. A resumed run
-  /// passes the `step` and `best_gain` of its checkpoint.
+  /// passes the `step`, `best_gain` and `astray` of its checkpoint. The last of these holds until
+  /// there are enough new gains for a median.
   explicit RunHealth(std::int64_t patience, std::int64_t step = 0,
-                     double best_gain = -std::numeric_limits<double>::infinity())
-      : patience_(patience), last_finite_(step), best_gain_(best_gain) {}
+                     double best_gain = -std::numeric_limits<double>::infinity(),
+                     bool astray = false)
+      : patience_(patience), last_finite_(step), best_gain_(best_gain), astray_(astray) {}
 
   /// The number of recent PSNR gains whose median is compared with the best median so far.
   static constexpr std::int64_t kWindow = 10;
@@ -62,7 +64,7 @@ class RunHealth {
   std::int64_t proved_until_ = -1;
   double best_gain_;
   std::deque<double> gains_;  ///< the last `kWindow` measured PSNR gains, in dB
-  bool astray_ = false;
+  bool astray_;
 };
 
 }  // namespace oasis::train

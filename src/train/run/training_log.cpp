@@ -139,7 +139,7 @@ void write_report_page(const fs::path& output) {
                      {"pictures", newest_pictures(output)}};
   const RoomNeed need{.output = output, .target = output / "report.html"};
   Comm alone;
-  const std::string problem = write_making_room(need, alone, [&](const WriteAttempt& attempt) {
+  const std::string problem = RoomMaker().write(need, alone, [&](const WriteAttempt& attempt) {
     return attempt([&] { report::write_page(page, need.target); });
   });
   if (!problem.empty()) throw Error(problem);

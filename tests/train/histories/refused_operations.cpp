@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include <cerrno>
+#include <map>
 #include <set>
 
 #include "core/files/exchange_folders.h"
@@ -135,6 +136,28 @@ TEST_F(SmallDisk, NothingIsDeletedInVain) {
   EXPECT_THAT(checkpoints_.steps(), ElementsAre(1, 2, 3));
 }
 
+TEST_F(SmallDisk, AfterDeletingInVainNothingIsDeletedUntilASaveSucceeds) {
+  for (std::int64_t step = 1; step <= 6; ++step) saves(step);
+  limit_to(0, EDQUOT);
+  EXPECT_FALSE(saves(7));
+  EXPECT_THAT(said_, HasSubstr("deleting checkpoints made no room"));
+  EXPECT_FALSE(saves(8));
+  EXPECT_FALSE(saves(9, /*size=*/1, /*is_last=*/true));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(3, 4, 5, 6));
+  limit_to(5.5, EDQUOT);
+  EXPECT_TRUE(saves(10));
+  EXPECT_TRUE(saves(11));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(4, 5, 6, 10, 11));
+}
+
+TEST_F(SmallDisk, ASaveThatNeededBothRoundsDoesNotStopLaterDeleting) {
+  for (std::int64_t step = 1; step <= 4; ++step) saves(step);
+  limit_to(3.5, EDQUOT);
+  EXPECT_TRUE(saves(5));
+  EXPECT_TRUE(saves(6));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(4, 5, 6));
+}
+
 TEST_F(SmallDisk, TheCheckpointToResumeFromStays) {
   limit_to(2.5);
   saves(1);
@@ -168,7 +191,115 @@ TEST_F(SmallDisk, TheFinalModelDisplacesAnOlderCheckpoint) {
   EXPECT_EQ(read_file("model/label.safetensors"), "7");
 }
 
+/// A run that saves and validates every ten steps, and whose best model is always the latest.
+class RunOnSmallDisk : public RefusedOperations {
+ protected:
+  /// Its output is off by 100 while `has_collapsed` is set.
+  struct Model : LabelledModel {
+    Model(const std::size_t& label, const bool& flag) : LabelledModel(label), has_collapsed(flag) {}
+    Output forward(const at::Tensor& /*lq*/, const at::Tensor& /*condition*/) override {
+      return {{}, trained_.front().second.expand({1, 3, 1, 8, 8}) + (has_collapsed ? 100 : 0)};
+    }
+    const bool& has_collapsed;
+  };
+
+  /// The gain over bicubic is judged only for samples with detail.
+  struct DetailedSamples : data::SampleSource {
+    data::TrainingSample sample(std::uint64_t uid) const override {
+      return {uid, at::arange(192.0).sin().view({3, 1, 8, 8}), at::zeros({3, 1, 2, 2}), "", ""};
+    }
+    std::size_t epoch_size() const override { return 1; }
+  };
+
+  /// Starts or resumes the run, and returns its error.
+  std::string train(std::int64_t steps) {
+    TrainConfig config;
+    config.output = folder_;
+    config.precision = "fp32";
+    config.kind = custom_run();
+    config.global_batch = config.data.threads = config.data.ahead = 1;
+    config.save_every = config.validate_every = 10;
+    config.stop_after_skipped = 5;
+    config.keep_last = 9;
+    config.steps = steps;
+    config.loss.latent = config.loss.warp = 0;
+    const std::size_t label = 7;
+    const auto validation = [](TrainableModel&, std::int64_t step) {
+      return ValidationResult{static_cast<double>(step), {}};
+    };
+    Trainer trainer(config, std::make_shared<DetailedSamples>(), c10::kCPU,
+                    std::make_shared<Comm>(), validation, {.model = [&](auto...) {
+                      return std::make_unique<Model>(label, has_collapsed_);
+                    }});
+    return test::error_of([&] {
+      trainer.resume();
+      trainer.run();
+    });
+  }
+
+  /// Refuses the files whose paths contain `text` while the run has more than `checkpoints`.
+  void refuse_above(std::size_t checkpoints, const std::string& text) {
+    disk_.refusal = [this, checkpoints, text](FileCall call, std::string_view path) {
+      const bool is_refused = call == FileCall::create && path.find(text) != std::string_view::npos;
+      return is_refused && checkpoints_.steps().size() > checkpoints ? EDQUOT : 0;
+    };
+  }
+
+  bool has_collapsed_ = false;
+};
+
+TEST_F(RunOnSmallDisk, AHealthyRunGivesItsGoodCheckpointForItsFinalModel) {
+  refuse_above(1, "model.part/model.yaml");
+  EXPECT_EQ(train(20), "");
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(20));
+}
+
+TEST_F(RunOnSmallDisk, ADivergingRunKeepsItsGoodCheckpointAlsoWhenItIsResumed) {
+  ASSERT_EQ(train(20), "");
+  has_collapsed_ = true;
+  refuse_above(1, "model.yaml");
+  for (const std::int64_t steps : {40, 40, 46}) {
+    EXPECT_THAT(train(steps), HasSubstr("the finished model could not be written"));
+    EXPECT_THAT(checkpoints_.steps(), ElementsAre(20, steps));
+  }
+}
+
+TEST_F(RunOnSmallDisk, AfterDeletingInVainOnlyTheFinalModelMakesRoom) {
+  ASSERT_EQ(train(60), "");
+  disk_.refusal = [this](FileCall call, std::string_view path) {
+    const auto has = [path](const char* text) { return path.find(text) != std::string_view::npos; };
+    const bool fits = has("model.part/") && checkpoints_.steps().size() < 4;
+    return call == FileCall::create && (has("state.json") || has("model.yaml")) && !fits ? EDQUOT
+                                                                                         : 0;
+  };
+  EXPECT_EQ(train(90), "");
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(40, 50, 60));
+}
+
 #ifdef OASIS_WITH_MEDIA
+TEST_F(SmallDisk, OnlyTheRunsOwnClipsAreDeleted) {
+  const std::string of_run = "2,options,request,model,input,", of_user = of_run + "settings";
+  const std::map<std::string, std::string> own = {
+      {"set/a.mkv", of_run}, {"unscored/a.mkv", of_run}, {"bicubic/new/a.mkv", of_run}};
+  const std::map<std::string, std::string> others = {{"a.mkv", of_run},
+                                                     {"copy_of_set/a.mkv", of_run},
+                                                     {"set/b.mkv", of_user},
+                                                     {"rival/a.mkv", of_user},
+                                                     {"slides/a.mkv", of_user}};
+  const fs::path all = folder_ / "evaluation";
+  for (const auto* clips : {&own, &others}) {
+    for (const auto& [name, mark] : *clips)
+      media::mark_result(write_file(all / name, "clip"), mark);
+  }
+  for (const char* scores : {"set.json", "rival.json", "bicubic/unscored.json"}) {
+    write_file(all / scores, "{}");
+  }
+  limit_to(0);
+  EXPECT_FALSE(saves(1));
+  for (const auto& clip : own) EXPECT_FALSE(exists(all / clip.first)) << clip.first;
+  for (const auto& clip : others) EXPECT_TRUE(exists(all / clip.first)) << clip.first;
+}
+
 TEST_F(SmallDisk, UpscaledClipsGoFirstAndOtherFilesStay) {
   saves(1);
   saves(2);
