@@ -29,6 +29,10 @@ class Rehearsal(unittest.TestCase):
         output = self.fails(HERE / "values/compare.py", "tiny-t4", MOCK_VALUES_DROP="gated_residual")
         self.assertRegex(output, r"FAIL tiny-t4 .*wanted rms<0.02; without our kernels: max=\S+ rms=\S+\n")
 
+    def test_a_training_that_updates_nothing_fails(self) -> None:
+        output = self.fails(HERE / "values/compare.py", "pretrain-decoder", MOCK_VALUES_DROP="_fused_adamw_")
+        self.assertRegex(output, r"FAIL pretrain-decoder .* noise=\S+ \(.* decoder\.\S+, off by 1\); wanted noise<10; two seeds failed")
+
     def test_with_an_old_driver_the_cpu_is_not_compared_with_itself(self) -> None:
         output = self.fails(HERE / "run", "t4", sys.executable, HERE / "values/compare.py", "--real", "bicubic",
                             MOCK_CUDA_DRIVER_CUDA="12080", MOCK_DRIVER="570.86")

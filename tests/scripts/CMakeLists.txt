@@ -1,6 +1,6 @@
 # The decisions of scripts/, on an imitated machine (machine.py).
 find_program(OASIS_PYTHON python3 REQUIRED)
-foreach(subject setup dependencies build_jobs upscale suites tidy launcher_settings gpu_check limit_spills source_commit compare reproduce_data)
+foreach(subject setup dependencies build_jobs upscale suites tidy launcher_settings gpu_check value_cases limit_spills source_commit compare reproduce_data)
   add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300)

@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import runpy
 import shutil
 import subprocess
 import sys
@@ -143,23 +142,6 @@ class Verdicts(unittest.TestCase):
     def test_a_missing_or_non_finite_score_fails(self) -> None:
         for value in ("null", '"nan"', '"inf"'):
             self.assertRaises(StepFailed, require_finite, {"lpips": json.loads(value)})
-
-    def test_only_these_value_cases_have_wider_limits_on_a_real_gpu(self) -> None:
-        folder = REPOSITORY / "tests/mock_cuda/values"
-        self.enterContext(mock.patch.object(sys, "path", [str(folder), *sys.path]))
-        cases = runpy.run_path(str(folder / "compare.py"))["read_cases"]()
-        wider = [case for case in cases if "real:" in case.limits]
-        self.assertEqual([case.name for case in wider], [
-            "sample-train", "flashvsr-fp32", "flashvsr-t4", "flashvsr-tiles", "train-resume", "train-mini", "pretrain-decoder",
-            "train-lpips-raft", "train-groups", "train-dists", "train-sampled-lpips"])
-        for case in wider:
-            if "train" in case.name:
-                self.assertEqual(case.missed_limits({"numbers": 4.3e-4, "weights": 1e-5, "gradients": 2.2e-4}, real=True), [])
-                self.assertEqual(len(case.missed_limits({"numbers": 7e-3, "weights": 0, "gradients": 0.02}, real=True)), 2)
-                continue
-            self.assertEqual(case.missed_limits({"max": 1, "rms": 0.021}, real=False), ["wanted rms<0.02"])
-            self.assertEqual(case.missed_limits({"max": 1, "rms": 0.05}, real=True), [])
-            self.assertEqual(case.missed_limits({"max": 2, "rms": 0.051}, real=True), ["wanted max<1", "wanted rms<0.05"])
 
 
 class Script(MachineTest):

@@ -1,5 +1,7 @@
 """Starts programs as forks of a loaded copy, for tests in Python. forked.h describes the method and its limits."""
 
+from __future__ import annotations  # scripts/gpu_check imports this file, and accepts Python 3.9
+
 import atexit
 import fcntl
 import os
@@ -8,9 +10,9 @@ import subprocess
 import threading
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, Union
 
-Words = Sequence[str | Path]
+Words = Sequence[Union[str, Path]]
 
 IS_ON = os.environ.get("OASIS_TEST_FORK", "").upper() != "OFF"
 _servers: dict[tuple[str | Path, bool], socket.socket] = {}

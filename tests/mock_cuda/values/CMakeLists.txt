@@ -30,12 +30,17 @@ set_target_properties(mock_emulated_kernels mock_operators PROPERTIES POSITION_I
 set_target_properties(mock_values PROPERTIES UNITY_BUILD OFF)
 set_target_properties(mock_values mock_same_flow PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${mock_folder})
 
+add_executable(critic_trainer critic_trainer.cpp)
+target_link_libraries(critic_trainer PRIVATE oasis_short_spin oasis_cli_train oasis_flags)
+target_compile_options(critic_trainer PRIVATE -Og)
+set_target_properties(critic_trainer PROPERTIES OASIS_HIDE_CUDA ON)
+
 # Parts of the library on a mocked GPU. The two files of infer_test have cases that take a GPU where there is one.
 file(GLOB tests CONFIGURE_DEPENDS *_test.cpp)
 add_executable(mock_values_test ${tests} ../../infer/frame_transfer_test.cpp ../../infer/plan_seams_test.cpp)
 target_link_libraries(mock_values_test PRIVATE oasis_distill oasis_test_support ${CMAKE_DL_LIBS})
 target_precompile_headers(mock_values_test REUSE_FROM oasis_test_precompiled)
-add_dependencies(mock_cuda mock_values mock_same_flow mock_values_test oasis-infer-like)
+add_dependencies(mock_cuda mock_values mock_same_flow mock_values_test critic_trainer oasis-infer-like)
 
 set(results ${PROJECT_BINARY_DIR}/test-results)
 add_test(NAME mock_values_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../run --values rtx3060:2 $<TARGET_FILE:mock_values_test>

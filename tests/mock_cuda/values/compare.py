@@ -9,6 +9,7 @@ import argparse
 import dataclasses
 import fnmatch
 import functools
+import math
 import os
 import re
 import shlex
@@ -17,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
@@ -29,6 +31,7 @@ import fixtures  # noqa: E402
 import forked  # noqa: E402
 from checks.machine import AMPERE, find_gpus  # noqa: E402
 from results import Results, differences, read_results, report_rows  # noqa: E402
+from trained_tensors import UPDATE, Errors, Measure  # noqa: E402
 
 # Variants with other stream orders and other garbage in new memory. None may change a single value.
 ORDERS = {
@@ -36,10 +39,14 @@ ORDERS = {
     "late-default": {"MOCK_VALUES_LATE": "default", "MOCK_VALUES_POISON": "65"},
     "late-side": {"MOCK_VALUES_LATE": "side"},
 }
+NOISE_RUNS = 4  # at most, for each seed
+OTHER_SEEDS = (1, 2)  # with which a training case is repeated if it misses a limit
 TRAIN = (
     "oasis-train --set output=out --set data.train={in}/hq.mkv --set data.width=64 --set data.height=64 "
     "--set data.threads=1 --set data.ahead=2 --set batch.global=2 --set batch.micro=1 --set train.steps=3 "
-    "--set optimizer.warmup=1 --set precision=fp32"
+    "--set precision=fp32 "
+    # The first step then has a learning rate of 0, so its checkpoint holds the start value of every trained tensor.
+    "--set optimizer.warmup=1 --set train.save_every=1 --set train.keep_last=9"
 )
 SHORTHANDS = {
     "infer": "oasis-infer --offline --threads 1 --no-stabilise",
@@ -47,11 +54,12 @@ SHORTHANDS = {
     "route": "oasis-route --offline --threads 1",
     "eval": "oasis-eval --offline --threads 1 --output {in}/blurred.mkv --reference {in}/hq.mkv --csv out.csv "
             "--weights {in}/weights --unchecked-weights",
-    "train": TRAIN + " --config nano-stage1.yaml --set start={in}/nano",
-    "train-mini": TRAIN + " --config mini-stage1.yaml --set projector_init_samples=2",
-    "finetune": TRAIN + " --config finetune.yaml",
+    "train": TRAIN + " --config nano-stage1.yaml --set start={in}/smooth-nano",
+    "train-mini": TRAIN + " --config mini-stage1.yaml --set start=wan-mini --set projector_init_samples=2",
+    "finetune": TRAIN + " --config finetune.yaml --set start={in}/bright-oasis-small-v3",
     "pretrain": TRAIN + " --set start=wan-mini --config",
-    "train-student": TRAIN + " --config student.yaml --set start=oasis-student",
+    "train-student": TRAIN + " --config student.yaml --set start={in}/bright-oasis-student",
+    "train-critic": TRAIN.replace("oasis-train", "critic_trainer") + " --config student.yaml --set start={in}/bright-oasis-student",
     "fit": TRAIN + " --config nano-stage1.yaml --set start=start --set train.parts=dit --ridge",
 }
 REFERENCE_OPTIONS = {
@@ -59,6 +67,7 @@ REFERENCE_OPTIONS = {
     "oasis-route": "--precision fp32",
     "oasis-eval": "--precision fp32",
     "oasis-train": "--set precision=fp32",
+    "critic_trainer": "--set precision=fp32",
 }
 VARIABLE = re.compile(r"\b([A-Z][A-Z_0-9]*)='([^']*)'")
 FAULTS = re.compile(r".*(\[mock\] problem|failed its self-check|has no CUDA kernels|[Tt]he CPU is used).*")
@@ -71,6 +80,7 @@ class Case:
     gpu: str
     limits: str
     command: str
+    options: str = ""  # added to each command
 
     @property
     def is_planted(self) -> bool:
@@ -80,13 +90,16 @@ class Case:
     def lines(self) -> list[str]:
         """The commands, with their shorthands expanded."""
         steps = [step.split(maxsplit=1) for step in VARIABLE.sub("", self.command).partition("=>")[0].split("&&")]
-        return [f"{SHORTHANDS[program]} {rest}" for program, rest in steps]
+        return [f"{SHORTHANDS[program]} {rest} {self.options}" for program, rest in steps]
 
-    def missed_limits(self, measures: dict[str, float], real: bool) -> list[str]:
+    def with_seed(self, seed: int) -> "Case":
+        return dataclasses.replace(self, options=f"--set seed={seed}")
+
+    def missed_limits(self, measures: dict[str, Measure], real: bool) -> list[str]:
         text = self.limits if real else self.limits.partition("real:")[0]
         limits = {(key, side): bound for key, side, bound in re.findall(r"(\w+)([<>])(\S+)", text)}
         return [f"wanted {key}{side}{bound}" for (key, side), bound in limits.items()
-                if not (measures[key] <= float(bound) if side == "<" else measures[key] > float(bound))]
+                if not (measures[key].value <= float(bound) if side == "<" else measures[key].value > float(bound))]
 
 
 @dataclasses.dataclass
@@ -96,6 +109,21 @@ class Outcome:
     note: str
     seconds: float = 0
     kernels: set[str] = dataclasses.field(default_factory=set)
+    may_be_chance: bool = False  # it is a training that failed only by missing limits
+
+    def add_remark(self, remark: str) -> None:
+        """Extends the note's first line, which is all that the report of scripts/gpu_check shows."""
+        summary, *log = self.note.splitlines()
+        self.note = "\n    ".join([f"{summary}; {remark}", *log])
+
+
+@dataclasses.dataclass
+class Reference:
+    """A case's results on the CPU, and each tensor's largest error in the runs that have measured the noise so far."""
+
+    results: Results
+    noise: Errors = dataclasses.field(default_factory=dict)
+    noise_runs: int = 0
 
 
 def read_cases(quick: bool = False) -> list[Case]:
@@ -109,6 +137,21 @@ def on_cpu(line: str) -> str:
     """Rewrites a command for the CPU reference, which is computed in fp32 whatever this CPU's default is."""
     line = re.sub(r"--precision \w+|--devices? \S+", "", line).replace("--gpus", "--processes")
     return f"{line} --device cpu {REFERENCE_OPTIONS[line.split()[0]]}"
+
+
+def best_of_three(failure: Outcome, repeats: Iterable[Outcome]) -> Outcome:
+    """Passes a case if it passes with both other seeds.
+
+    Where rounding moves a value across the kink of a ReLU or an L1 loss, the gradient jumps. That depends on the seed, and a
+    fault does not.
+    """
+    for repeat in repeats:
+        if not repeat.passed:
+            outcome = failure if repeat.may_be_chance else repeat
+            outcome.add_remark("two seeds failed")
+            return outcome
+    failure.add_remark("two other seeds passed")
+    return dataclasses.replace(failure, passed=True)
 
 
 class Comparison:
@@ -138,7 +181,9 @@ class Comparison:
             if status != 0 or fault:
                 cause = fault or re.search(r"(?m)^error: .*", text)
                 raise RuntimeError(f"{cause[0][:130] if cause else f'exit status {status}'}\nin {folder}:\n{text[-3000:]}")
-        return read_results(folder)
+        results = read_results(folder)
+        shutil.rmtree(folder / "out/checkpoints", ignore_errors=True)  # Those of all cases would take gigabytes.
+        return results
 
     def same_flow(self) -> dict[str, str]:
         """Returns variables that preload same_flow.cpp. GPU runs also compute some flows on the CPU (validation)."""
@@ -160,12 +205,33 @@ class Comparison:
         launcher = [str(HERE.parent / "run"), "--values", case.gpu]
         return self.run(lines, launcher, folder, variables | dict(VARIABLE.findall(case.command)) | more)
 
-    def compare(self, case: Case, folder: Path, variables: dict[str, str]) -> Outcome:
+    def on_cpu(self, case: Case, folder: Path, options: str = "") -> Results:
+        return self.run([on_cpu(f"{line} {options}") for line in case.lines], [], folder, self.same_flow())
+
+    def add_noise_run(self, case: Case, reference: Reference, folder: Path) -> None:
+        reference.noise_runs += 1
+        start = re.findall(r"--set start=(\S+)", case.lines[0])[-1].replace("{in}", str(self.work / "fixtures"))
+        shutil.rmtree(folder, ignore_errors=True)
+        fixtures.perturb(SOURCE / "models" / start, folder / "model", reference.noise_runs)
+        found = self.on_cpu(case, folder / "cpu", "--set start=../model")
+        for key, error in reference.results.trained.errors(found.trained).items():
+            reference.noise[key] = max(error, reference.noise.get(key, 0))
+        shutil.rmtree(folder)
+
+    def measure(self, case: Case, reference: Reference, found: Results, folder: Path) -> dict[str, Measure]:
+        """Measures only as much noise as the verdict needs, since a further run can only raise it."""
+        while True:
+            measures = differences(reference.results, found, reference.noise)
+            is_above_noise = any(limit.startswith("wanted noise") for limit in case.missed_limits(measures, self.options.real))
+            if not is_above_noise or reference.noise_runs == NOISE_RUNS:
+                return {key: measure for key, measure in measures.items() if key in case.limits}
+            self.add_noise_run(case, reference, folder / "noise")
+
+    def compare(self, case: Case, reference: Reference, folder: Path, variables: dict[str, str]) -> Outcome:
         lines, expected_text = case.lines, case.command.partition("=>")[2]
-        expected = self.run([on_cpu(line) for line in lines], [], folder / "cpu", self.same_flow())
         found = self.on_gpu(case, lines, folder / "gpu", variables)
-        measures = differences(expected, found)
-        faults = case.missed_limits(measures, self.options.real)
+        measures = self.measure(case, reference, found, folder)
+        missed, faults = case.missed_limits(measures, self.options.real), []
         kernels = {label for _, label in report_rows(folder / "gpu", "kernel")}
         if not self.options.real:
             if not kernels:
@@ -176,22 +242,36 @@ class Comparison:
             if not case.is_planted and ("orders" in case.flags or self.options.orders):
                 faults += [f"changed by the order {name}" for name, order in ORDERS.items()
                            if self.on_gpu(case, lines, folder / name, variables | order) != found]
-        note = "; ".join([" ".join(f"{key}={value:.2g}" for key, value in measures.items()), *faults])
-        return Outcome(case.name, not faults, note, kernels=set() if "self-check" in case.name else kernels)
+        note = "; ".join([" ".join(f"{key}={measure}" for key, measure in measures.items()), *missed, *faults])
+        may_be_chance = bool(missed and not faults and found.trained.tensors and math.isfinite(measures["numbers"].value))
+        return Outcome(case.name, not (missed or faults), note, kernels=set() if "self-check" in case.name else kernels,
+                       may_be_chance=may_be_chance)
 
-    def attempt(self, case: Case, folder: Path, variables: dict[str, str]) -> Outcome:
+    def attempt(self, case: Case, references: dict[str, Reference], folder: Path, variables: dict[str, str]) -> Outcome:
+        """`references` keeps the CPU's results for later attempts with the same seed."""
         try:
-            return self.compare(case, folder, variables)
-        except (RuntimeError, subprocess.CalledProcessError) as error:
+            if case.options not in references:
+                references[case.options] = self.make_reference(case, folder / "cpu")
+            return self.compare(case, references[case.options], folder, variables)
+        except (RuntimeError, FileNotFoundError, subprocess.CalledProcessError) as error:
             return Outcome(case.name, False, str(error))
 
+    def make_reference(self, case: Case, folder: Path) -> Reference:
+        results = self.on_cpu(case, folder)
+        updates = results.trained.of_kind(UPDATE)
+        if updates and not any(results.trained.norms[key] for key in updates):
+            raise RuntimeError("the CPU updated no weight: the case needs a step whose learning rate is not 0")
+        return Reference(results)
+
     def check(self, case: Case) -> Outcome:
-        start = time.monotonic()
-        outcome = self.attempt(case, self.work / case.name, {})
+        start, folder = time.monotonic(), self.work / case.name
+        references: dict[str, Reference] = {}
+        outcome = self.attempt(case, references, folder, {})
+        if outcome.may_be_chance:
+            outcome = best_of_three(outcome, (self.attempt(case.with_seed(seed), {}, folder / f"seed-{seed}", {}) for seed in OTHER_SEEDS))
         if not outcome.passed and not case.is_planted:  # This tells a fault of our kernels from a limit that is too tight.
-            control = self.attempt(case, self.work / case.name / "without-kernels", {"OASIS_CUSTOM_KERNELS": "off"})
-            summary, *log = outcome.note.splitlines()
-            outcome.note = "\n    ".join([f"{summary}; without our kernels: {control.note.splitlines()[0]}", *log])
+            control = self.attempt(case, references, folder / "without-kernels", {"OASIS_CUSTOM_KERNELS": "off"})
+            outcome.add_remark(f"without our kernels: {control.note.splitlines()[0]}")
         outcome.seconds = time.monotonic() - start
         print(f"{'ok  ' if outcome.passed else 'FAIL'} {case.name:20} {outcome.seconds:3.0f} s  {outcome.note}", flush=True)
         return outcome

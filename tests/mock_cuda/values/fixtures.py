@@ -71,6 +71,10 @@ def random_network(shapes: dict[str, list[int]], gain: float) -> Tensors:
     return {name: draw(name, shape) for name, shape in shapes.items()}
 
 
+def remove_checksums(card: pathlib.Path) -> None:
+    card.write_text(card.read_text().split("files:")[0])
+
+
 def enliven(model: pathlib.Path) -> None:
     """Randomises the all-zero last layers and biases of a new model, which would hide everything before them."""
     for path in sorted(model.glob("*.safetensors")):
@@ -78,7 +82,8 @@ def enliven(model: pathlib.Path) -> None:
         zeros = {name: shape for name, (shape, values) in tensors.items() if not any(values)}
         write_tensors(path, tensors | random_network(zeros, 0.3))
     card = model / "model.yaml"
-    card.write_text(card.read_text().split("files:")[0].replace("trained: false", "trained: true"))
+    remove_checksums(card)
+    card.write_text(card.read_text().replace("trained: false", "trained: true"))
 
 
 def strengthen_attention(path: pathlib.Path) -> None:
@@ -105,6 +110,32 @@ def make_wan_masked(folder: pathlib.Path) -> None:
     heads = HEADS.replace("format: 1", "format: 2").replace("intra", "strided").replace("global]", "sink]")
     patterns = "patterns: {strided: dx % 2 == 0 and dy <= 1, sink: kt == 0 or dy == dx == 0}\n"
     (model / "head_map.yaml").write_text(heads + patterns)
+
+
+def make_training_models(folder: pathlib.Path) -> None:
+    """Writes variants of the models in whose gradients rounding errors stay small, so that small faults show."""
+    # The gradient jumps by 1 - slope wherever rounding moves a value across the kink of a leaky ReLU.
+    card = shutil.copytree(folder / "nano", folder / "smooth-nano") / "model.yaml"
+    card.write_text(card.read_text().replace("negative_slope: 0.1", "negative_slope: 0.9"))
+    # If a prompt's tokens are alike, the gradients of the cross-attention's queries and keys almost cancel.
+    prompt = {"context": ([3, 8], array.array("f", (30 * math.sin(i * i) for i in range(24))))}
+    for name in ("wan", "masked"):
+        write_tensors(shutil.copytree(folder / name, folder / f"{name}-prompted") / "empty_prompt.safetensors", prompt)
+
+
+def make_bright(model: pathlib.Path, folder: pathlib.Path) -> None:
+    """Copies a trained model, and makes its output too bright.
+
+    A trained model's gradients almost cancel over the pixels, so a single value that rounding moves across the kink of a
+    ReLU changes them by up to a few percent. An error that all pixels share does not cancel.
+    """
+    shutil.copytree(model, folder)
+    remove_checksums(folder / "model.yaml")
+    path = next(path for path in folder.glob("*.safetensors") if path.stem in ("decoder", "network"))
+    tensors = read_tensors(path)
+    bias = tensors["head.bias" if path.stem == "decoder" else "body.18.bias"][1]
+    bias[:] = array.array("f", (value + 0.2 for value in bias))
+    write_tensors(path, tensors)
 
 
 def make_wide_vae(programs: pathlib.Path, folder: pathlib.Path) -> None:
@@ -158,6 +189,35 @@ def make_videos(oasis: pathlib.Path, folder: pathlib.Path, names: set[str]) -> N
         subprocess.run(command, check=True)
 
 
+def make_test_set(oasis: pathlib.Path, folder: pathlib.Path) -> None:
+    """Writes two pairs of clips, so that each of two ranks scores one."""
+    command: list[str | pathlib.Path] = ["ffmpeg", "-nostdin", "-v", "error", "-i", oasis / "samples/noisy.mp4"]
+    for side, size in (("hq", 64), ("lq", 16)):
+        (folder / side).mkdir(parents=True)
+        for left in (0, 96):
+            command += ["-an", "-frames:v", "2", "-vf", f"crop=160:128,crop=64:64:{left},scale={size}:{size}", "-pix_fmt", "bgr0",
+                        "-c:v", "ffv1", folder / side / f"{left}.mkv"]
+    subprocess.run(command, check=True)
+
+
+def perturb(model: pathlib.Path, folder: pathlib.Path, seed: int) -> None:
+    """Copies a model in fp32, and flips the last bit of a random half of its weights. Zeros stay zero."""
+    generator = random.Random(seed)
+    is_nonzero = bytes(byte & 0x7F != 0 for byte in range(256))  # for the byte with the sign and most of the exponent
+    folder.mkdir(parents=True)
+    for path in model.glob("*.yaml"):
+        shutil.copyfile(path, folder / path.name)
+    remove_checksums(folder / "model.yaml")
+    for path in sorted(model.glob("*.safetensors")):
+        tensors = {}
+        for name, (shape, values) in read_tensors(path).items():
+            raw = bytearray(values)
+            flips = generator.getrandbits(8 * len(values)) & int.from_bytes(raw[3::4].translate(is_nonzero), "little")
+            raw[::4] = (int.from_bytes(raw[::4], "little") ^ flips).to_bytes(len(values), "little")
+            tensors[name] = shape, array.array("f", raw)
+        write_tensors(folder / path.name, tensors)
+
+
 def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
     random.seed(0)
     (folder / "like").mkdir()
@@ -170,6 +230,7 @@ def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Pat
     subprocess.run([oasis / "tests/mock_cuda/add_prompt", folder / "wan"], check=True)
     make_wan64(folder)
     make_wan_masked(folder)
+    make_training_models(folder)
     untrained = shutil.copytree(folder / "wan", folder / "untrained")
     (untrained / "model.yaml").write_text((untrained / "model.yaml").read_text().replace("trained: true", "trained: false"))
     make_flashvsr(oasis, folder)
@@ -202,5 +263,10 @@ def make(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path, comm
     make_videos(oasis, folder, names & VIDEOS.keys())
     if "weights" in names:
         make_metric_weights(oasis, folder, commands)
-    if names - {"weights", *VIDEOS} or "start=start" in commands:
+    if "test-set" in names:
+        make_test_set(oasis, folder / "test-set")
+    bright = {name for name in names if name.startswith("bright-")}
+    for name in bright:
+        make_bright(oasis / "models" / name.removeprefix("bright-"), folder / name)
+    if names - {"weights", "test-set", *bright, *VIDEOS} or "start=start" in commands:
         make_models(oasis, programs, folder, commands)

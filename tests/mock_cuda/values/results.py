@@ -2,18 +2,26 @@
 
 import array
 import base64
+import dataclasses
 import math
 import operator
 import re
 import subprocess
-from collections.abc import Iterator
 from pathlib import Path
+from typing import Optional
 
-from safetensors_io import read_tensors
-
-Results = dict[str, array.array]
+from trained_tensors import Errors, Measure, Trained, distance, joined_tensors, norm, read_trained
 
 TIMES = re.compile("seconds|time|memory|bytes|_gb|wait|per_second")
+
+
+@dataclasses.dataclass
+class Results:
+    values: dict[str, array.array]  # "pixels", "numbers" and "weights", if the case has them
+    trained: Trained
+
+    def sizes(self) -> dict[object, int]:
+        return {key: len(values) for key, values in [*self.values.items(), *self.trained.tensors.items()]}
 
 
 def pixels(path: Path) -> list[float]:
@@ -42,48 +50,39 @@ def numbers(path: Path) -> list[float]:
 
 
 def read_results(folder: Path) -> Results:
-    found: Results = {"pixels": array.array("f"), "numbers": array.array("d"), "weights": array.array("f"),
-                      "gradients": array.array("f")}
-    for path in sorted([*folder.glob("out.*"), *folder.glob("out/*"), *folder.glob("out/model/*"),
-                        *folder.glob("start/projector.*")]):
+    found: dict[str, array.array] = {"pixels": array.array("f"), "numbers": array.array("d"), "weights": array.array("f")}
+    for path in sorted([*folder.glob("out.*"), *folder.glob("out/*")]):
         if path.suffix in (".mkv", ".mp4") or path.name == "out.png":
             found["pixels"].fromlist(pixels(path))
         elif path.name == "out.html":
             found["pixels"].fromlist(page_pixels(path))
         elif path.suffix == ".csv":
             found["numbers"].fromlist(numbers(path))
-        elif path.suffix == ".safetensors":
-            for _, (_, values) in sorted(read_tensors(path).items()):
-                found["weights"] += values
+    for path in folder.glob("start/projector.safetensors"):
+        found["weights"] += joined_tensors(path)
     for path in folder.glob("validation.json"):
         found["numbers"].extend(map(float, re.findall(r'change": ([^,\s]+)', path.read_text())))
-    for path in sorted(folder.glob("out/checkpoints/*/optimizer-*.safetensors")):
-        found["gradients"] += read_tensors(path)["exp_avg"][1]
-    return {kind: values for kind, values in found.items() if values}
+    return Results({kind: values for kind, values in found.items() if values}, read_trained(folder))
 
 
-def slices(values: array.array) -> Iterator[tuple[float, ...]]:
-    """Yields the values in parts, since millions of Python floats at once take much time and memory."""
-    return (tuple(values[first : first + 4096]) for first in range(0, len(values), 4096))
-
-
-def differences(cpu: Results, gpu: Results) -> dict[str, float]:
+def differences(cpu: Results, gpu: Results, noise: Optional[Errors] = None) -> dict[str, Measure]:
     """The measures that cases.txt describes."""
-    if not cpu or {kind: len(cpu[kind]) for kind in cpu} != {kind: len(gpu[kind]) for kind in gpu}:
+    if not cpu.values or cpu.sizes() != gpu.sizes():
         raise RuntimeError("the results are missing or differ in size")
-    measures: dict[str, float] = {}
-    for kind in cpu:
-        if kind in ("weights", "gradients"):  # a NaN fails every limit
-            parts = [(math.dist(a, b), math.hypot(*a)) for a, b in zip(slices(cpu[kind]), slices(gpu[kind]))]
-            distance, norm = (math.hypot(*column) for column in zip(*parts))
-            measures[kind] = distance / norm
+    measures: dict[str, Measure] = {}
+    for kind, expected in cpu.values.items():
+        found = gpu.values[kind]
+        if kind == "weights":  # a NaN fails every limit
+            measures[kind] = Measure(distance(expected, found) / norm(expected))
         elif kind == "pixels":  # decoded from integers, so never NaN
-            changes = list(map(operator.sub, cpu[kind], gpu[kind]))
-            measures["max"] = max(map(abs, changes))
-            measures["rms"] = math.hypot(*changes) / math.sqrt(len(changes))
+            changes = list(map(operator.sub, expected, found))
+            measures["max"] = Measure(max(map(abs, changes)))
+            measures["rms"] = Measure(math.hypot(*changes) / math.sqrt(len(changes)))
         else:
-            errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(cpu[kind], gpu[kind])]
-            measures[kind] = max(error and error / (abs(a) + 1e-4) for error, a in zip(errors, cpu[kind]))
+            errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(expected, found)]
+            measures[kind] = Measure(max(error and error / (abs(a) + 1e-4) for error, a in zip(errors, expected)))
+    if cpu.trained.tensors:
+        measures |= cpu.trained.measures(gpu.trained, noise or {})
     return measures
 
 
