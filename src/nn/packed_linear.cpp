@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <type_traits>
 #include <vector>
@@ -80,12 +81,24 @@ bool can_pack_linear(const at::Tensor& weight) {
 }
 
 at::Tensor pack_linear_weight(const at::Tensor& weight) {
-  const std::int64_t in = weight.size(1), interleaved = weight.scalar_type() == at::kFloat ? 1 : 2;
-  at::Tensor packed = weight.detach().view({-1, in, kPanelWidth});
-  for (const at::Tensor& panel : packed.unbind()) {
-    const at::Tensor rows = panel.view({kPanelWidth, -1, interleaved}).clone();
-    panel.view({-1, kPanelWidth, interleaved}).copy_(rows.transpose(0, 1));
-  }
+  at::Tensor packed = weight.detach().view({-1, weight.size(1), kPanelWidth});
+  // Each panel is transposed in words of four bytes: one float32 value, or a pair in bf16.
+  const std::int64_t words = weight.size(1) * weight.element_size() / 4;
+  const std::int64_t stride = words + 16;  // so that the rows fall into different cache sets
+  auto* panels = static_cast<std::uint32_t*>(packed.mutable_data_ptr());
+  at::parallel_for(0, packed.size(0), 1, [&](std::int64_t begin, std::int64_t end) {
+    std::vector<std::uint32_t> copy(static_cast<std::size_t>(kPanelWidth * stride));
+    std::uint32_t* rows = copy.data();
+    for (std::int64_t index = begin; index < end; ++index) {
+      std::uint32_t* panel = panels + index * kPanelWidth * words;
+      for (std::int64_t row = 0; row < kPanelWidth; ++row) {
+        std::copy_n(panel + row * words, words, rows + row * stride);
+      }
+      for (std::int64_t word = 0; word < words; ++word) {
+        for (std::int64_t row = 0; row < kPanelWidth; ++row) *panel++ = rows[row * stride + word];
+      }
+    }
+  });
   return packed;
 }
 

@@ -3,11 +3,13 @@
 #include <ATen/ATen.h>
 #include <gtest/gtest.h>
 
+#include "checkpoint/safetensors.h"
 #include "flashvsr_config.h"
 #include "model/flashvsr/merge_runs.h"
 #include "model/flashvsr/published_names.h"
 #include "model/oasis/network.h"
 #include "registry.h"
+#include "support/temporary_folder.h"
 
 // FlashVSR's transformer with its caches, and whole pipelines, against the published code.
 
@@ -78,7 +80,10 @@ void check_pipeline(const Fixture& fixture) {
   const auto part = [&](const char* name) {
     return checkpoint::below_prefix(fixture.weights(), name);
   };
-  const flashvsr::Weights weights{part("lq_proj."), part("dit."),
+  const test::TemporaryFolder folder;
+  const auto dit = folder.path() / "dit.safetensors";
+  checkpoint::write_safetensors(dit, part("dit."));
+  const flashvsr::Weights weights{part("lq_proj."), dit,
                                   part(config.contains("vae") ? "vae." : "tc_decoder."),
                                   fixture.input("context").to(at::kFloat).flatten(0, -2)};
   const auto settings = pipeline_settings(config);

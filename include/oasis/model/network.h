@@ -67,8 +67,10 @@ struct Network {
 
   /// Loads the network with global attention in all heads, ignoring `head_map.yaml`. Every file
   /// must have exactly the expected tensors. Loading needs memory for only one copy of the weights.
+  /// With `only_folded`, a large DiT may leave its weights in their file (`open_large_dit`); call
+  /// `fold_conditioning` before using such a network.
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
-                      bool with_decoder = true);
+                      bool with_decoder = true, bool only_folded = false);
 
   /// Returns a projector, DiT and decoder whose weights the caller must fill in.
   static Network uninitialised(const ModelDescription& description, const LoadOptions& options);

@@ -12,6 +12,10 @@
 #include "oasis/model/wan_dit_config.h"
 #include "oasis/nn/head_map.h"
 
+namespace oasis::checkpoint {
+class TensorFile;
+}  // namespace oasis::checkpoint
+
 namespace oasis::nn {
 class LinearImpl;
 class RopeCache;
@@ -79,6 +83,17 @@ class WanDit : public torch::nn::Module {
 
   // Internal: for the library itself; may change.
 
+  /// Returns a DiT for the CPU that holds no block's weights: `fold_conditioning` and
+  /// `forward_folded` read them from `file`, one block at a time, and `forward` cannot be used. The
+  /// results have the same bits as after `sort_heads` and `pack_block_weights` on a loaded DiT.
+  /// Throws `oasis::Error` if the file does not fit `config`.
+  static std::shared_ptr<WanDit> with_blocks_in_file(
+      const WanDitConfig& config, at::ScalarType dtype,
+      std::shared_ptr<const checkpoint::TensorFile> file);
+
+  /// The memory that a pass needs for weights that it reads from the file; 0 if all are loaded.
+  std::int64_t block_buffer_bytes() const;
+
   /// Gives each layer the order of heads in which routed attention is quickest, in weights and
   /// patterns alike: results change by rounding at most. The weights are no longer those of a file
   /// with that head map, so this is for running a model, not for training or saving it.
@@ -110,6 +125,9 @@ class WanDit : public torch::nn::Module {
 
   struct Folded;
 
+  WanDit(const WanDitConfig& config, const at::TensorOptions& options,
+         const at::TensorOptions& of_blocks);
+
   at::ScalarType stream_dtype() const;
   TimeRows time_rows(double t) const;
   /// sinusoids `[B, freq_dim]` on the CPU.
@@ -129,6 +147,8 @@ class WanDit : public torch::nn::Module {
   bool recompute_ = false;
   TokenHook token_hook_;
   std::shared_ptr<const Folded> folded_;
+  /// If set, it holds the blocks' weights, and those of `blocks_` have no values (device "meta").
+  std::shared_ptr<const checkpoint::TensorFile> file_;
 
   at::Tensor patch_weight_;  ///< [dim, in_channels, 1, 2, 2]
   at::Tensor patch_bias_;

@@ -16,6 +16,7 @@
 #include "model/flashvsr/scenes.h"
 #include "model/parameters.h"
 #include "model/tiles.h"
+#include "model/wan/large_dit.h"
 #include "model/weights_room.h"
 
 namespace oasis::flashvsr {
@@ -39,10 +40,14 @@ std::shared_ptr<model::WanDit> load_dit(model::WanDitConfig config, const Weight
                                         const Settings& settings,
                                         const model::LoadOptions& options) {
   config.text_len = weights.prompt.size(0);
-  model::require_room_for_dit(model::parameter_count(config), options);
-  auto dit = std::make_shared<model::WanDit>(config, weights_options(options));
-  checkpoint::load_strictly(model::frozen_parameters(*dit), transformer_names(weights.dit),
-                            "FlashVSR's transformer", checkpoint::SourcePages::release);
+  auto dit = model::open_large_dit(config, weights.dit, options, transformer_names);
+  if (!dit) {
+    model::require_room_for_dit(model::parameter_count(config), options);
+    dit = std::make_shared<model::WanDit>(config, weights_options(options));
+    checkpoint::load_strictly(model::frozen_parameters(*dit),
+                              transformer_names(checkpoint::load_safetensors(weights.dit)),
+                              "FlashVSR's transformer", checkpoint::SourcePages::release);
+  }
   dit->fold_conditioning(settings.timestep, without_last_zeros(weights.prompt));
   model::pack_block_weights(*dit);
   return dit;
@@ -60,8 +65,9 @@ FlashVsr::FlashVsr(const Settings& settings, const Weights& weights,
   projector_.load(weights.projector, "FlashVSR's projector");
   checkpoint::load_strictly(decoder_->parameters(), weights.decoder, "FlashVSR's decoder",
                             checkpoint::SourcePages::release);
-  transformer_ = std::make_unique<Transformer>(load_dit(settings.dit, weights, settings, options),
-                                               settings.stream);
+  const auto dit = load_dit(settings.dit, weights, settings, options);
+  block_buffer_bytes_ = dit->block_buffer_bytes();
+  transformer_ = std::make_unique<Transformer>(dit, settings.stream);
 }
 
 std::unique_ptr<FlashVsr> FlashVsr::load(const model::ModelFolder& model,
@@ -70,7 +76,7 @@ std::unique_ptr<FlashVsr> FlashVsr::load(const model::ModelFolder& model,
   const Settings settings = read_settings(model);
   check_files(model);
   const auto part = [&](const char* name) { return checkpoint::load_safetensors(folder / name); };
-  Weights weights{part("projector.safetensors"), part("dit.safetensors"),
+  Weights weights{part("projector.safetensors"), folder / "dit.safetensors",
                   part("decoder.safetensors"), part("prompt.safetensors")["context"]};
   if (!weights.prompt.defined() || weights.prompt.dim() != 2) {
     throw checkpoint::unreadable(folder / "prompt.safetensors",
@@ -208,7 +214,9 @@ std::int64_t FlashVsr::peak_bytes(std::int64_t frames, std::int64_t height,
 }
 
 model::StreamBytes FlashVsr::stream_bytes(const model::TilePlan& tiles, bool caches_on_host) const {
-  return flashvsr::stream_bytes(settings_, options_, tiles, caches_on_host);
+  model::StreamBytes bytes = flashvsr::stream_bytes(settings_, options_, tiles, caches_on_host);
+  bytes.working += block_buffer_bytes_;
+  return bytes;
 }
 
 std::string FlashVsr::description() const {

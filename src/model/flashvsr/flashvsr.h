@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,8 +11,8 @@
 #include "checkpoint/state_dict.h"
 #include "model/flashvsr/network/frame_decoder.h"
 #include "model/flashvsr/network/projector.h"
-#include "model/flashvsr/settings.h"
 #include "model/flashvsr/network/transformer.h"
+#include "model/flashvsr/settings.h"
 #include "model/stage_timer.h"
 #include "model/streaming_model.h"
 #include "oasis/model/clip_model.h"
@@ -22,7 +23,7 @@ namespace oasis::flashvsr {
 /// training, whose rows all count, zeros too.
 struct Weights {
   checkpoint::StateDict projector;
-  checkpoint::StateDict dit;
+  std::filesystem::path dit;  ///< its safetensors file
   checkpoint::StateDict decoder;
   at::Tensor prompt;
 };
@@ -116,6 +117,7 @@ class FlashVsr : public model::ClipModel, public model::StreamingModel {
   model::LoadOptions options_;
   LqProjector projector_;
   std::unique_ptr<Transformer> transformer_;
+  std::int64_t block_buffer_bytes_ = 0;  ///< see `WanDit::block_buffer_bytes`
   std::unique_ptr<FrameDecoder> decoder_;
   std::vector<Tile> tiles_;
   std::vector<Past> pasts_;  ///< of each tile

@@ -10,6 +10,7 @@
 #include "model/oasis/network.h"
 #include "model/oasis/network_loads.h"
 #include "model/parameters.h"
+#include "model/wan/large_dit.h"
 #include "model/weights_room.h"
 #include "oasis/core/error.h"
 
@@ -23,6 +24,20 @@ void load_part(const nn::NamedTensors& targets, const ModelFolder& model, const 
 
 at::TensorOptions weights_options(const LoadOptions& options) {
   return at::TensorOptions().dtype(options.precision).device(options.device);
+}
+
+std::shared_ptr<WanDit> load_dit(const ModelFolder& model, const WanDitConfig& config,
+                                 const LoadOptions& options, WeightsChoice choice,
+                                 bool only_folded) {
+  // A checkpoint has no file of the DiT: its weights are assembled, and its LoRA is merged.
+  if (only_folded && !model.checkpoint) {
+    const auto file = model.path / weights_name(model, "dit", choice == WeightsChoice::raw);
+    if (auto dit = open_large_dit(config, file, options)) return dit;
+  }
+  require_room_for_dit(parameter_count(config), options);
+  auto dit = std::make_shared<WanDit>(config, weights_options(options));
+  load_part(frozen_parameters(*dit), model, "dit", choice);
+  return dit;
 }
 
 at::Tensor load_prompt(const ModelFolder& model, const ModelDescription& about,
@@ -80,21 +95,19 @@ Network load_for_use(const ModelFolder& model, const LoadOptions& options) {
 }
 
 Network Network::load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
-                      bool with_decoder) {
+                      bool with_decoder, bool only_folded) {
   const at::NoGradGuard no_grad;
   Network network(std::make_unique<ModelDescription>(read_model_description(model)));
   const ModelDescription& about = network.about;
   check_files(model);
   // An unregistered adapter is reported before the large files are read.
   const auto added = load_adapter(model, about, options.device, choice);
-  require_room_for_dit(parameter_count(about.dit), options);
+  network.dit = load_dit(model, about.dit, options, choice, only_folded);
   const auto wide = at::TensorOptions()
                         .dtype(options.precision == at::kDouble ? at::kDouble : at::kFloat)
                         .device(options.device);
   network.projector = std::make_shared<Projector>(about.projector, about.vae.z_dim, wide);
   load_part(frozen_parameters(*network.projector), model, "projector", choice);
-  network.dit = std::make_shared<WanDit>(about.dit, weights_options(options));
-  load_part(frozen_parameters(*network.dit), model, "dit", choice);
   if (added) network.set_adapter(added);
   if (with_decoder) network.decoder = load_decoder(model, about, options, choice);
   network.prompt = load_prompt(model, about, wide);

@@ -72,7 +72,9 @@ OasisModel::OasisModel(Network network, const LoadOptions& options)
 
 std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
                                              const LoadOptions& options) {
-  return for_inference(Network::load(folder, options, WeightsChoice::averaged), options);
+  return for_inference(Network::load(folder, options, WeightsChoice::averaged,
+                                     /*with_decoder=*/true, /*only_folded=*/true),
+                       options);
 }
 
 std::unique_ptr<OasisModel> OasisModel::for_inference(Network network, const LoadOptions& options) {
@@ -187,6 +189,7 @@ LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,
   LatentCost cost{latent, map ? nn::mask_cache_bytes(map->layers, tokens) : 0,
                   4 * latent + dit_bytes(about().dit, element, tokens),
                   tokens * about().dit.ffn_dim};
+  if (network_.dit) cost.working_bytes += network_.dit->block_buffer_bytes();
   if (network_.adapter) {
     const TokenGrid grid{(frames + 2) / 4 + 1, (height + 3) / 4, (width + 3) / 4};
     cost.working_bytes += network_.adapter->activation_bytes(grid, /*with_gradients=*/false);

@@ -17,8 +17,8 @@ namespace oasis::model {
 /// OASIS: projector (eq. 3), one step of the DiT at a constant time (eq. 4), decoder.
 class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
  public:
-  /// Loads a model folder; every file is loaded strictly, with the memory of one copy of the
-  /// weights. `oasis::Error` names what does not fit.
+  /// Loads a model folder; every file is loaded strictly, with the memory of at most one copy of
+  /// the weights (see `open_large_dit`). `oasis::Error` names what does not fit.
   static std::unique_ptr<OasisModel> load(const ModelFolder& folder, const LoadOptions& options);
 
   /// Rearranges the weights of `network` for inference, and returns its model.

@@ -6,9 +6,15 @@
 #include <torch/nn/init.h>
 
 #include <cmath>
+#include <optional>
 #include <string>
+#include <utility>
 
+#include "checkpoint/state_dict.h"
+#include "checkpoint/tensor_file.h"
 #include "core/work_stage.h"
+#include "model/parameters.h"
+#include "model/wan/block_buffer.h"
 #include "nn/gather_patches.h"
 #include "nn/layers.h"
 #include "nn/recompute.h"
@@ -33,6 +39,10 @@ struct WanDit::Folded {
 };
 
 WanDit::WanDit(const WanDitConfig& config, const at::TensorOptions& options)
+    : WanDit(config, options, options) {}
+
+WanDit::WanDit(const WanDitConfig& config, const at::TensorOptions& options,
+               const at::TensorOptions& of_blocks)
     : config_(valid(config)),
       compute_dtype_(c10::typeMetaToScalarType(options.dtype())),
       rope_(std::make_shared<nn::RopeCache>(config.head_dim())) {
@@ -53,12 +63,32 @@ WanDit::WanDit(const WanDitConfig& config, const at::TensorOptions& options)
   time_projection_ = group("time_projection")->register_module("1", nn::Linear(d, 6 * d, options));
   const auto blocks = group("blocks");
   for (std::int64_t i = 0; i < config.layers; ++i) {
-    blocks_.push_back(
-        blocks->register_module(std::to_string(i), std::make_shared<WanDitBlock>(config, options)));
+    blocks_.push_back(blocks->register_module(std::to_string(i),
+                                              std::make_shared<WanDitBlock>(config, of_blocks)));
   }
   const auto head = group("head");
   head_modulation_ = head->register_parameter("modulation", at::empty({1, 2, d}, options));
   head_ = head->register_module("head", nn::Linear(d, 4 * config.out_channels, options));
+}
+
+std::shared_ptr<WanDit> WanDit::with_blocks_in_file(
+    const WanDitConfig& config, at::ScalarType dtype,
+    std::shared_ptr<const checkpoint::TensorFile> file) {
+  const at::TensorOptions options(dtype);
+  std::shared_ptr<WanDit> dit(new WanDit(config, options, options.device(at::kMeta)));
+  const nn::NamedTensors weights = frozen_parameters(*dit);
+  checkpoint::require_fit(weights, file->layout(), file->path());
+  for (const auto& [name, weight] : weights) {
+    if (weight.is_meta()) continue;
+    file->read_into(name, weight);
+    checkpoint::require_finite(name, weight, file->path());
+  }
+  dit->file_ = std::move(file);
+  return dit;
+}
+
+std::int64_t WanDit::block_buffer_bytes() const {
+  return file_ ? BlockBuffer::peak_bytes(*blocks_.front()) : 0;
 }
 
 void WanDit::set_head_patterns(const nn::HeadPatterns& patterns,
@@ -80,6 +110,7 @@ void WanDit::set_head_patterns(const nn::HeadPatterns& patterns,
 }
 
 void WanDit::sort_heads() {
+  if (file_) return;  // Each block is sorted when it is read.
   for (const auto& block : blocks_) block->self_attn->sort_heads(block->head_patterns);
 }
 
@@ -180,6 +211,7 @@ at::Tensor WanDit::forward_per_sample(const at::Tensor& latent, const at::Tensor
 
 at::Tensor WanDit::velocity(const at::Tensor& latent, const TimeRows& time,
                             const at::Tensor& context) {
+  TORCH_CHECK(!file_, "a DiT whose blocks are in a file can only run folded");
   const auto inputs = block_inputs(latent);
   const auto rows = embed_context(*text_embedding_, context, config_, compute_dtype_);
   auto x = embed_patches(latent, inputs.grid);
@@ -198,7 +230,12 @@ void WanDit::fold_conditioning(double t, const at::Tensor& context) {
   const auto time = time_rows(t);
   const auto rows = embed_context(*text_embedding_, context, config_, stream_dtype());
   Folded folded{time.embedding, {}};
-  for (const auto& block : blocks_) folded.blocks.push_back(block->fold(time.projection, rows));
+  std::optional<BlockBuffer> buffer;
+  if (file_) buffer.emplace(config_, patch_bias_.scalar_type(), *file_);
+  for (std::size_t i = 0; i < blocks_.size(); ++i) {
+    const WanDitBlock& block = buffer ? buffer->read_for_folding(i) : *blocks_[i];
+    folded.blocks.push_back(block.fold(time.projection, rows));
+  }
   folded_ = std::make_shared<const Folded>(std::move(folded));
 }
 
@@ -208,10 +245,13 @@ at::Tensor WanDit::forward_folded(const at::Tensor& latent, const ChunkInputs& c
   const auto inputs = block_inputs(latent, chunk.rotations);
   auto x = embed_patches(latent, inputs.grid);
   if (chunk.tokens.defined()) x.add_(chunk.tokens);
+  std::optional<BlockBuffer> buffer;
+  if (file_) buffer.emplace(config_, patch_bias_.scalar_type(), *file_);
   WorkStage stage("DiT block", std::ssize(blocks_));
   for (std::size_t i = 0; i < blocks_.size(); ++i) {
     stage.next();
-    blocks_[i]->forward_folded(x, folded_->blocks[i], inputs);
+    const WanDitBlock& block = buffer ? buffer->read_for_running(i, *blocks_[i]) : *blocks_[i];
+    block.forward_folded(x, folded_->blocks[i], inputs);
     if (token_hook_) x = token_hook_(x, static_cast<std::int64_t>(i), inputs.grid);
   }
   return project_head(x, folded_->time_embedding, inputs.grid);

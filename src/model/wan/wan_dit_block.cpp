@@ -93,19 +93,20 @@ void WanDitBlock::add_folded_rest(at::Tensor x, const FoldedBlock& folded,
   add_feed_forward(std::move(x), m, inputs);
 }
 
+void WanDitBlock::pack_weights() {
+  // The folded conditioning has replaced the layers that project the prompt.
+  for (nn::Linear linear : {cross_attn_->k, cross_attn_->v}) {
+    if (linear->weight.is_cpu()) linear->replace_weight(linear->weight.new_empty({0, 0}));
+  }
+  apply([](torch::nn::Module& layer) {
+    auto* linear = layer.as<nn::LinearImpl>();
+    if (linear != nullptr && linear->weight.numel() > 0) linear->pack_weight();
+  });
+}
+
 void pack_block_weights(torch::nn::Module& dit) {
   for (const auto& part : dit.modules(/*include_self=*/false)) {
-    if (part->as<WanDitBlock>() == nullptr) continue;
-    // The folded conditioning has replaced the layers that project the prompt.
-    const auto cross = part->named_children()["cross_attn"]->named_children();
-    for (const char* name : {"k", "v"}) {
-      auto* linear = cross[name]->as<nn::LinearImpl>();
-      if (linear->weight.is_cpu()) linear->replace_weight(linear->weight.new_empty({0, 0}));
-    }
-    part->apply([](torch::nn::Module& layer) {
-      auto* linear = layer.as<nn::LinearImpl>();
-      if (linear != nullptr && linear->weight.numel() > 0) linear->pack_weight();
-    });
+    if (auto* block = part->as<WanDitBlock>()) block->pack_weights();
   }
 }
 

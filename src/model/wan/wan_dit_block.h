@@ -44,6 +44,9 @@ class WanDitBlock : public torch::nn::Module {
   /// As `forward`, in place, without gradients.
   void forward_folded(at::Tensor& x, const FoldedBlock& folded, const BlockInputs& inputs) const;
 
+  /// Does what `pack_block_weights` does, for this block.
+  void pack_weights();
+
   void reset_parameters(at::Generator& generator);
 
   at::Tensor modulation;                   ///< [1, 6, dim]
