@@ -60,7 +60,7 @@ at::Tensor LinearImpl::forward(const at::Tensor& x) const {
   }
   const auto rows = x.reshape({-1, x.size(-1)});
   const auto reduced = at::linear(rows, lora_a_.to(dtype));
-  auto y = at::linear(rows, weight.to(dtype), bias.to(dtype));
+  auto y = nn::linear(rows, weight.to(dtype), bias.to(dtype));
   y.addmm_(reduced, lora_b_.to(dtype).t(), /*beta=*/1, lora_scale_);
   auto sizes = x.sizes().vec();
   sizes.back() = y.size(1);

@@ -10,11 +10,12 @@
 
 #include "core/gpu_generation.h"
 #include "core/work_step.h"
+#include "nn/attention/blocked_attention.h"
 #include "nn/attention/dense_attention_kernel.h"
-#include "nn/attention/narrow_attention.h"
+#include "nn/attention/query_parts.h"
 #include "nn/attention/wide_attention.h"
-#include "nn/recompute.h"
 #include "nn/attention/window_attention.h"
+#include "nn/recompute.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
@@ -57,10 +58,11 @@ void run(const Passes& passes, const Args& args, std::int64_t heads) {
   at::parallel_for(0, heads * shape.key_blocks(), 4, [&](std::int64_t first, std::int64_t end) {
     passes.pack(args, {first, end});
   });
-  at::parallel_for(0, heads * shape.query_blocks(), 1, [&](std::int64_t first, std::int64_t end) {
-    const auto memory = words(Workspace(shape).all);
+  const auto attend = [&](std::int64_t first, std::int64_t end) {
+    const auto memory = words(kGroup * Workspace(shape).all);
     passes.attend(args, {first, end}, static_cast<float*>(memory.get()));
-  });
+  };
+  for_query_blocks(heads * shape.query_blocks(), 4 * kQueries * shape.keys * shape.dim, attend);
 }
 
 }  // namespace
@@ -91,6 +93,7 @@ at::Tensor forward(const at::Tensor& q_in, const at::Tensor& k_in, const at::Ten
             0,
             static_cast<Word*>(packed.get())};
   for (; args.first_head < heads; args.first_head += together) {
+    work_step();
     run(passes, args, std::min(together, heads - args.first_head));
   }
   return out;
@@ -143,14 +146,6 @@ std::int64_t queries_at_once(const at::Tensor& q, const at::Tensor& k) {
 }
 
 at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
-  if (!is_training() && kernels_serve(q, k, v)) {
-    for (const auto kernel : {dense_cpu::Kernel::tiles, dense_cpu::Kernel::vectors}) {
-      if (dense_cpu::supports(kernel)) return dense_cpu::forward(q, k, v, kernel);
-    }
-  }
-  if (!is_training()) {
-    if (at::Tensor out = try_narrow_attention(q, k, v); out.defined()) return out;
-  }
   if (needs_wide_attention(q) && !prefers_flash(q, k, v)) return wide_attention(q, k, v);
   const at::Tensor queries = q.transpose(1, 2), keys = k.transpose(1, 2),
                    values = v.transpose(1, 2);
@@ -164,6 +159,12 @@ at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v)
 }  // namespace
 
 at::Tensor dense_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
+  if (!is_training() && kernels_serve(q, k, v)) {
+    for (const auto kernel : {dense_cpu::Kernel::tiles, dense_cpu::Kernel::vectors}) {
+      if (dense_cpu::supports(kernel)) return dense_cpu::forward(q, k, v, kernel);
+    }
+  }
+  if (prefers_blocked_attention(q, k, v)) return blocked_attention(q, k, v);
   const std::int64_t at_once = queries_at_once(q, k);
   // What is left behind the last whole part goes with it: LibTorch takes smaller blocks of few.
   if (q.size(1) < 2 * at_once) return attend(q, k, v);

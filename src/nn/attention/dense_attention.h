@@ -8,7 +8,7 @@ namespace oasis::nn {
 /// strides; result `[B, N, heads, D]`. Memory grows with the number of tokens, never with its
 /// square. In bfloat16 on a CPU with AMX or AVX512-BF16 (D a multiple of 16; sums and softmax in
 /// float), with gradients off (`at::NoGradGuard`) and outside of `recompute`, by kernels whose
-/// results do not depend on the number of threads; likewise by `try_narrow_attention`; by
+/// results do not depend on the number of threads; likewise by `blocked_attention`; by
 /// `wide_attention` where a GPU needs it; by `at::scaled_dot_product_attention` in all other cases.
 at::Tensor dense_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v);
 

@@ -140,17 +140,13 @@ OASIS_INLINE void start_block(const Args& args, const Place& place, const BlockM
   }
 }
 
-/// One block of queries against all keys of its head, with the running maximum and sum of
-/// FlashAttention (Dao et al., arXiv 2205.14135).
+/// Adds the span of keys from `begin` on to a block of queries, with the running maximum and sum of
+/// FlashAttention (Dao et al., arXiv 2205.14135). `head` is the packed keys and values.
 template <class Products>
-void attend_block(const Args& args, std::int64_t index, float* memory) {
-  const auto& shape = args.shape;
-  const Place place(shape, args.first_head, index, shape.query_blocks(), kQueries);
-  const BlockMemory m(Workspace(shape), memory);
-  start_block(args, place, m);
+void add_span(const Shape& shape, const Word* head, std::int64_t begin, const BlockMemory& m) {
   const auto factor = static_cast<float>(shape.scale) * kLogOfTwo;
-  const Word* packed = args.packed + index / shape.query_blocks() * shape.packed_head();
-  for (std::int64_t first = 0; first < shape.keys; first += kKeys) {
+  const Word* packed = head + begin / kKeys * 2 * shape.packed_block();
+  for (auto first = begin; first < begin + kSpan && first < shape.keys; first += kKeys) {
     const auto count = kKeys < shape.keys - first ? kKeys : shape.keys - first;
     // What weights under the former maximum are worth now.
     for (std::int64_t i = 0; i < kQueries; ++i) m.decay[i] = m.greatest[i];
@@ -164,6 +160,10 @@ void attend_block(const Args& args, std::int64_t index, float* memory) {
                          (count + 1) / 2, shape.dim, m.decay, m.sums);
     packed += 2 * shape.packed_block();
   }
+}
+
+OASIS_INLINE void finish_block(const Args& args, const Place& place, const BlockMemory& m) {
+  const auto& shape = args.shape;
   for (std::int64_t i = 0; i < kQueries; ++i) m.total[i] = 1 / m.total[i];
   for (std::int64_t i = 0; i < kQueries; i += kLanes) {
     transpose_out(m.sums + i, m.total + i, i, shape.dim,
@@ -176,8 +176,21 @@ void attend_block(const Args& args, std::int64_t index, float* memory) {
 template <class Products>
 void attend(const Args& args, Span query_blocks, float* memory) {
   const Products products(args.shape);
-  for (auto i = query_blocks.first; i < query_blocks.end; ++i) {
-    attend_block<Products>(args, i, memory);
+  const auto& shape = args.shape;
+  const Workspace space(shape);
+  const auto blocks = shape.query_blocks();
+  for (auto first = query_blocks.first, end = first; first < query_blocks.end; first = end) {
+    const auto head = first / blocks;
+    while (end < query_blocks.end && end < first + kGroup && end / blocks == head) ++end;
+    for (std::int64_t key = 0; key < shape.keys; key += kSpan) {
+      for (auto i = first; i < end; ++i) {
+        const Place place(shape, args.first_head, i, blocks, kQueries);
+        const BlockMemory m(space, memory + (i - first) * space.all);
+        if (key == 0) start_block(args, place, m);
+        add_span<Products>(shape, args.packed + head * shape.packed_head(), key, m);
+        if (key + kSpan >= shape.keys) finish_block(args, place, m);
+      }
+    }
   }
 }
 

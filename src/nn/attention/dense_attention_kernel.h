@@ -21,6 +21,9 @@ constexpr std::int64_t kPerWord = 2;  ///< elements
 constexpr std::int64_t kQueries = 48;  ///< of a block; lanes of all arrays of a block
 constexpr std::int64_t kKeys = 64;     ///< of a block
 constexpr std::int64_t kPanel = 8;     ///< keys, or channels of values, side by side when packed
+/// This many blocks of queries meet each span of keys while it is in the L2 cache.
+constexpr std::int64_t kGroup = 8;
+constexpr std::int64_t kSpan = 8 * kKeys;
 
 struct Shape {
   std::int64_t batch = 0, heads = 0, dim = 0;
@@ -50,7 +53,7 @@ struct Place {
   }
 };
 
-/// The arrays of one thread, in floats (or words); kQueries lanes each.
+/// The arrays of one block of queries, in floats (or words); kQueries lanes each.
 struct Workspace {
   std::int64_t queries = 0;  ///< [words][kQueries]
   std::int64_t pairs = 0;    ///< [kKeys][kQueries] logits, then weights in words
@@ -76,7 +79,7 @@ struct Args {
 /// The two passes over blocks.
 struct Passes {
   void (*pack)(const Args& args, Span key_blocks);
-  /// `memory` holds `Workspace::all` floats.
+  /// `memory` holds `kGroup` times `Workspace::all` floats.
   void (*attend)(const Args& args, Span query_blocks, float* memory);
 };
 

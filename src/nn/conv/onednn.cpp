@@ -1,9 +1,11 @@
 #include "nn/conv/onednn.h"
 
 #include <ATen/Context.h>
+#include <ATen/Version.h>
 #include <ATen/core/dispatch/Dispatcher.h>
 #include <torch/types.h>
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -17,14 +19,20 @@
 namespace oasis::nn::onednn {
 namespace {
 
-/// Looks up the fused convolution and activation operator that PyTorch's compiled graphs use.
+/// Looks up one of the operators that PyTorch's compiled graphs use, if it still takes `arguments`.
+std::optional<c10::OperatorHandle> find_operator(const char* name, std::size_t arguments) {
+  auto found = c10::Dispatcher::singleton().findSchema({name, ""});
+  if (found && found->schema().arguments().size() != arguments) found.reset();
+  return found;
+}
+
 const std::optional<c10::OperatorHandle>& pointwise_conv() {
-  static const auto handle = [] {
-    auto found = c10::Dispatcher::singleton().findSchema({"mkldnn::_convolution_pointwise", ""});
-    constexpr std::size_t arguments = 10;  // the number that `activated_conv` passes
-    if (found && found->schema().arguments().size() != arguments) found.reset();
-    return found;
-  }();
+  static const auto handle = find_operator("mkldnn::_convolution_pointwise", 10);
+  return handle;
+}
+
+const std::optional<c10::OperatorHandle>& pointwise_linear() {
+  static const auto handle = find_operator("mkldnn::_linear_pointwise", 6);
   return handle;
 }
 
@@ -76,6 +84,29 @@ void multiply(ProductShape, Submatrix<const at::BFloat16>, const at::BFloat16*, 
 void multiply(ProductShape, Submatrix<const float>, const float*, Submatrix<float>, bool) {}
 void release() {}
 #endif
+
+bool outruns_blas() {
+#if defined(__x86_64__)
+  static const bool is_amd_with_avx512 =
+      __builtin_cpu_is("amd") && at::get_cpu_capability() == "AVX512";
+  return is_amd_with_avx512 && multiplies(at::kFloat) && pointwise_linear();
+#else
+  return false;
+#endif
+}
+
+at::Tensor linear(const at::Tensor& rows, const at::Tensor& weight,
+                  const std::optional<at::Tensor>& bias) {
+  // With other strides, oneDNN would take a very slow reference kernel.
+  const bool is_dense = weight.is_contiguous() || weight.t().is_contiguous();
+  torch::jit::Stack stack;
+  torch::jit::push(stack, rows, is_dense ? weight : weight.contiguous(),
+                   bias ? c10::IValue(bias->contiguous()) : c10::IValue(), std::string("none"),
+                   c10::List<std::optional<at::Scalar>>(), c10::IValue());
+  // NOLINTNEXTLINE(bugprone-unchecked-optional-access): `outruns_blas` has checked it.
+  pointwise_linear()->callBoxed(stack);
+  return stack.front().toTensor();
+}
 
 at::Tensor activated_conv(const at::Tensor& frames, const at::Tensor& weight,
                           const at::Tensor& bias, double negative_slope) {

@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <cstdint>
+#include <optional>
 
 /// Wrappers for oneDNN features that LibTorch contains but does not expose in its public API. No
 /// other code calls them directly. If a LibTorch version or the CPU lacks a feature, the wrappers
@@ -32,6 +33,14 @@ void multiply(ProductShape shape, Submatrix<const at::BFloat16> a, const at::BFl
 
 /// Releases the resources that `multiply` acquired on this thread.
 void release();
+
+/// Whether `multiply` and `linear` work, and are faster than LibTorch's float32 matmuls. Those call
+/// MKL, which does not use AVX-512 on AMD CPUs.
+bool outruns_blas();
+
+/// Computes `at::linear` of float32 `rows` `[n, in]`, without gradients, where `outruns_blas`.
+at::Tensor linear(const at::Tensor& rows, const at::Tensor& weight,
+                  const std::optional<at::Tensor>& bias);
 
 /// Computes `nn::activated_conv` in one pass. Returns an undefined tensor if that is unsupported.
 at::Tensor activated_conv(const at::Tensor& frames, const at::Tensor& weight,

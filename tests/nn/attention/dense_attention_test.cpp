@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/work_step.h"
+#include "nn/attention/dense_attention_kernel.h"
 #include "nn/attention/routed_attention.h"
 #include "nn/recompute.h"
 
@@ -111,6 +112,16 @@ TEST_F(DenseKernel, AnyCountIsServed) {
   for (std::int64_t tokens = 1; tokens <= 70; ++tokens) {
     const auto in = random_inputs(1, tokens, tokens, 2, 16);
     expect_rounded(in);
+  }
+}
+
+// One thread takes a full group of query blocks, a partial one, and then the next head.
+TEST_F(DenseKernel, GroupsOfQueryBlocksMeetEverySpanOfKeys) {
+  torch::manual_seed(17);
+  const Threads one(1);
+  for (const std::int64_t keys : {dense_cpu::kSpan, 2 * dense_cpu::kSpan + 1}) {
+    expect_rounded(
+        random_inputs(1, (dense_cpu::kGroup + 1) * dense_cpu::kQueries + 5, keys, 2, 16));
   }
 }
 
@@ -299,6 +310,7 @@ TEST(DenseAttentionChoice, ServesGlobalAndIntraFrameHeads) {
 /// A long clip's queries are taken in parts; each has the result that it has alone.
 TEST(DenseAttentionTokens, ManyQueriesAreTakenInParts) {
   const c10::InferenceMode no_gradients;
+  const Threads one(1);  // More threads take larger parts.
   at::manual_seed(3);
   const at::Tensor q = at::randn({1, 1700, 32, 128}), k = at::randn({1, 4096, 32, 128});
   const at::Tensor v = at::randn_like(k);
