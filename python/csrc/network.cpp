@@ -72,7 +72,13 @@ class SharedNetwork : public torch::CustomClassHolder {
                              at::ScalarType dtype) {
     check_network_options(device, dtype);
     const c10::InferenceMode ordinary_tensors(false);
-    return read_argument("model", [&] { return model::load_for_use(folder, {device, dtype}); });
+    auto network = read_argument("model", [&] {
+      return model::load_for_use(folder, {device, dtype});
+    });
+    // As in any torch.nn.Module, the dtype is the caller's choice, even where another is faster.
+    for (const auto& [name, tensor] : network.decoder->parameters())
+      tensor.set_data(tensor.to(dtype));
+    return network;
   }
 
   c10::Device device() const { return first_weight_.device(); }

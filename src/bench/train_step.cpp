@@ -11,6 +11,7 @@
 #include "catalogue/install.h"
 #include "catalogue/saved_runs.h"
 #include "core/interrupt.h"
+#include "core/precision.h"
 #include "flow/raft.h"
 #include "model/model_files.h"
 #include "model/oasis/flop_count.h"
@@ -28,6 +29,10 @@
 
 namespace oasis::bench {
 namespace {
+
+at::TensorOptions convolution_options(const Machine& machine) {
+  return at::device(machine.device).dtype(convolution_precision(machine.precision, machine.device));
+}
 
 using train::Recompute;
 
@@ -121,7 +126,7 @@ CutStep::CutStep(TrainStepBench& options, const Machine& machine) : config_(opti
                                                    machine.device, machine.precision);
   model_->use_head_map(model_->about().head_map ? "start" : "all_global");
 
-  const auto tensors = at::TensorOptions().device(machine.device).dtype(machine.precision);
+  const auto tensors = convolution_options(machine);
   train::LossConfig loss = without_all();
   loss.pixel = config.loss.pixel;
   loss.latent = config.loss.latent;
@@ -269,7 +274,8 @@ Json measure_train_step(TrainStepBench options, const Machine& machine) {
                  {"samples_per_second", static_cast<double>(config.global_batch) / whole},
                  {"finite", step->finite()},
                  {"peak_bytes", peak},
-                 {"planned_bytes", train::plan_memory(step->model().about(), config, 1).peak()}};
+                 {"planned_bytes",
+                  train::plan_memory(step->model().about(), config, 1, machine.device).peak()}};
   step.reset();
   report.update(describe(machine));
   report["parts"] = rows;
@@ -277,8 +283,7 @@ Json measure_train_step(TrainStepBench options, const Machine& machine) {
 }
 
 Json measure_lpips(const LpipsBench& options, const Machine& machine) {
-  const losses::Lpips lpips(losses::LpipsNet::vgg,
-                            at::TensorOptions(machine.device).dtype(machine.precision));
+  const losses::Lpips lpips(losses::LpipsNet::vgg, convolution_options(machine));
   fill_random(lpips.parameters());
   const at::Tensor pair =
       at::rand({2, 1, 3, options.height, options.width}, machine.device) * 2 - 1;

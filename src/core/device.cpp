@@ -138,6 +138,11 @@ c10::ScalarType precision_from(const std::string& name, c10::Device device) {
   throw Error(ExitCode::usage, fmt::format("unknown precision '{}': use fp32, bf16 or fp16", name));
 }
 
+c10::ScalarType convolution_precision(c10::ScalarType precision, c10::Device device) {
+  const bool widens = precision == c10::kBFloat16 && device.is_cpu() && !has_matrix_units();
+  return widens ? c10::kFloat : precision;
+}
+
 void set_tf32_for(const std::string& name) {
   if (name != "fp32") return;
   at::globalContext().setAllowTF32CuDNN(false);

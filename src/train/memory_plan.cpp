@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/precision.h"
 #include "core/table.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/wan_dit_config.h"
@@ -21,6 +22,12 @@ constexpr double kFp32 = 4;
 
 /// Bytes of a value in the precision of the run.
 std::int64_t element_bytes(const TrainConfig& config) { return config.precision == "fp32" ? 4 : 2; }
+
+/// Bytes of a value in the convolutional networks.
+std::int64_t convolution_bytes(const TrainConfig& config, c10::Device device) {
+  const auto precision = config.precision == "fp32" ? c10::kFloat : c10::kBFloat16;
+  return static_cast<std::int64_t>(c10::elementSize(convolution_precision(precision, device)));
+}
 
 double output_pixels(const TrainConfig& config) {
   const DataConfig& data = config.data;
@@ -68,14 +75,14 @@ bool uses_raft(const TrainConfig& config) {
 }
 
 /// The activations of LPIPS and DISTS. With checkpointing, only one of them is held at a time.
-double perceptual_bytes(const TrainConfig& config) {
+double perceptual_bytes(const TrainConfig& config, std::int64_t element) {
   const DataConfig& data = config.data;
   const auto [frames, height, width] =
       lpips_extent(config.loss, {data.frames, data.height, data.width});
   const bool in_parts = config.recompute == Recompute::all;
   std::int64_t at_once = config.micro_batch * frames;
   if (in_parts) at_once = std::min<std::int64_t>(at_once, 4);
-  const double with_vgg = 510 * kFp32 + 233 * static_cast<double>(element_bytes(config));
+  const double with_vgg = 510 * kFp32 + 233 * static_cast<double>(element);
   double lpips = config.loss.lpips == losses::LpipsNet::alex ? 300 : with_vgg;
   if (!config.loss.lpips) lpips = 0;
   const double dists = config.loss.dists > 0 ? 720 * kFp32 : 0;
@@ -105,20 +112,22 @@ bool runs_encoder(const model::ModelDescription& about, const TrainConfig& confi
   return config.needs_encoder() || (about.encodes_lq && !config.replaces_encoder);
 }
 
-double encoder_bytes(const model::ModelDescription& about, const TrainConfig& config) {
+double encoder_bytes(const model::ModelDescription& about, const TrainConfig& config,
+                     std::int64_t element) {
   if (!runs_encoder(about, config)) return 0;
   // Four frames at a time, and the causal state.
   const double frames = std::min(1.0, 8 / static_cast<double>(config.data.frames));
   return frames * output_pixels(config) * static_cast<double>(about.vae.dim) *
-         (2 * kFp32 + static_cast<double>(element_bytes(config)));
+         (2 * kFp32 + static_cast<double>(element));
 }
 
 /// Decoding without gradients: a validation clip, or a micro-batch for `gain_db`.
-double decoding_bytes(const model::ModelDescription& about, const TrainConfig& config) {
+double decoding_bytes(const model::ModelDescription& about, const TrainConfig& config,
+                      std::int64_t element) {
   const DataConfig& data = config.data;
   const auto of_clip = [&](std::int64_t frames) {
-    return about.decoder->gpu_bytes({frames, data.height / 4, data.width / 4},
-                                    element_bytes(config), /*fused=*/false);
+    return about.decoder->gpu_bytes({frames, data.height / 4, data.width / 4}, element,
+                                    /*fused=*/false);
   };
   return static_cast<double>(
       std::max(config.is_latent_only() ? config.micro_batch * of_clip(data.frames) : 0,
@@ -138,19 +147,19 @@ std::int64_t mask_bytes(const model::ModelDescription& about, const TrainConfig&
   return map ? nn::mask_cache_bytes(map->layers, tokens) : 0;
 }
 
-std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfig& config) {
+std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfig& config,
+                          std::int64_t element) {
   std::int64_t bytes = 4 * config.added_parameters() + config.needs.frozen_bytes;
   bytes += 3 * config.adapter_needs.buffer_bytes;  // with the two snapshots of a step
   if (config.loss.lpips) {
-    bytes += element_bytes(config) *
-             (*config.loss.lpips == losses::LpipsNet::vgg ? kVggTrunk : kAlexTrunk);
+    bytes += element * (*config.loss.lpips == losses::LpipsNet::vgg ? kVggTrunk : kAlexTrunk);
   }
   if (config.loss.dists > 0) bytes += 4 * kVggTrunk;
   if (uses_raft(config)) bytes += 4 * kRaft;
   bytes += mask_bytes(about, config);
   if (runs_encoder(about, config)) {
     const auto encoder = about.decoder->make_encoder(about.vae, at::TensorOptions(c10::kMeta));
-    bytes += element_bytes(config) * element_count(encoder->parameters());
+    bytes += element * element_count(encoder->parameters());
   }
   return bytes;
 }
@@ -197,7 +206,9 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
   return trained * 4 * (config.optimizer.ema_decay ? 4 : 3) / world;
 }
 
-MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world) {
+MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world,
+                       c10::Device device) {
+  const std::int64_t element = convolution_bytes(config, device);
   const ParameterCounts counts = count_parameters(about, config.parts, config.lora);
   const std::int64_t trained = counts.trained + config.added_parameters();
   MemoryPlan plan;
@@ -205,14 +216,13 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
                  4 * counts.factors;
   plan.optimizer = config.offload == Offload::on ? 0 : optimizer_bytes(trained, config, world);
   plan.gradients = trained * 4;
-  plan.helpers = helper_bytes(about, config);
+  plan.helpers = helper_bytes(about, config, element);
 
   model::TrainingBytes dit = dit_bytes(about.dit, config);
   dit.kept += adapter_bytes(config);
   dit.peak += adapter_bytes(config);
-  model::TrainingBytes decoder =
-      about.decoder->training_bytes({output_pixels(config), config.data.frames,
-                                     element_bytes(config), config.recompute == Recompute::all});
+  model::TrainingBytes decoder = about.decoder->training_bytes(
+      {output_pixels(config), config.data.frames, element, config.recompute == Recompute::all});
   if (config.is_latent_only()) decoder = {};
   // HQ, LQ, the result in both precisions, its gradient, and three pictures of differences.
   const double frames =
@@ -223,10 +233,11 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   // The optimizer's windows, when the step's other tensors are gone.
   const double gathering =
       kFp32 * (4 + world) * static_cast<double>(std::min(trained, StatePlacement().window));
-  const double most = std::max(
-      {encoder_bytes(about, config), dit.peak + frames, dit.kept + frames + decoder.peak,
-       kept + perceptual_bytes(config), kept + flow_bytes(config), gathering,
-       frames + decoding_bytes(about, config), frames + static_cast<double>(counts.merge_bytes())});
+  const double most = std::max({encoder_bytes(about, config, element), dit.peak + frames,
+                                dit.kept + frames + decoder.peak,
+                                kept + perceptual_bytes(config, element), kept + flow_bytes(config),
+                                gathering, frames + decoding_bytes(about, config, element),
+                                frames + static_cast<double>(counts.merge_bytes())});
   plan.dit = static_cast<std::int64_t>(dit.kept);
   plan.decoder = static_cast<std::int64_t>(decoder.kept);
   plan.losses = static_cast<std::int64_t>(frames);

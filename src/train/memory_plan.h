@@ -52,7 +52,8 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 
 /// An estimate from the shapes, calibrated under the mock (tests/mock_cuda/training_table), for a
 /// run of `world` ranks. `config.recompute` is not `automatic`.
-MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world);
+MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world,
+                       c10::Device device = c10::kCUDA);
 
 /// Whether a run on `device` prints `describe_cards`. A run on the CPU does not if it needs less
 /// than 1 GB, since most entries would round to zero.

@@ -12,6 +12,7 @@
 
 #include "checkpoint/weights_file.h"
 #include "core/gpu_memory.h"
+#include "core/precision.h"
 #include "flow/dis_flow.h"
 #include "flow/raft.h"
 #include "losses/picture_loss.h"
@@ -206,7 +207,8 @@ TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::Sc
                            LossTerms custom)
     : config_(config),
       flow_(make_flow(config, device)),
-      lpips_(make_lpips(config, at::TensorOptions().device(device).dtype(precision))),
+      lpips_(make_lpips(config, at::TensorOptions().device(device).dtype(
+                                    convolution_precision(precision, device)))),
       dists_(make_dists(config, device)),
       custom_(std::move(custom)) {
   if (config.adversarial > 0) discriminator_.emplace(config.discriminator, device);

@@ -294,7 +294,7 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
 std::int64_t training_ram(TrainConfig config, c10::Device device, Comm& comm, int ranks) {
   if (device.is_cpu()) {
     config.recompute = plan_for_cpu(config).recompute;
-    return ranks * plan_memory(describe_start(config), config, comm.world()).peak();
+    return ranks * plan_memory(describe_start(config), config, comm.world(), device).peak();
   }
   const TrainingRoom budget = budget_of_all_ranks(device, comm);
   const TrainingPlan plan = fastest_plan(describe_start(config), config, budget);
@@ -319,7 +319,7 @@ std::pair<std::int64_t, std::int64_t> held_between_steps(TrainConfig config, c10
   const bool offloads = !device.is_cpu() && fastest_plan(about, config, room).offload;
   config.recompute = Recompute::off;
   config.offload = Offload::off;
-  const MemoryPlan plan = plan_memory(about, config, world);
+  const MemoryPlan plan = plan_memory(about, config, world, device);
   const std::int64_t held = plan.weights + plan.gradients + plan.helpers;
   if (device.is_cpu()) return {0, world * (held + plan.optimizer)};
   return offloads ? std::pair(held, room.local_ranks * plan.optimizer)

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "model/family.h"
 #include "model/model_files.h"
 #include "model/parameters.h"
@@ -72,11 +73,12 @@ void TrainableCompact::load(const model::ModelFolder& start, c10::Device device,
 
 void TrainableCompact::add_layers(const checkpoint::StateDict& weights, c10::Device device,
                                   c10::ScalarType precision) {
+  const c10::ScalarType dtype = convolution_precision(precision, device);
   const auto add = [&](const std::string& name) {
     const auto found = weights.find(name);
     if (found == weights.end()) return at::Tensor();
     // Copy the tensor, because it points into a memory-mapped file.
-    const at::Tensor parameter = found->second.to(device, precision, false, /*copy=*/true);
+    const at::Tensor parameter = found->second.to(device, dtype, false, /*copy=*/true);
     unrounded_.emplace(kNetworkPart + name, found->second.clone());
     trained_.emplace_back(kNetworkPart + name, parameter.set_requires_grad(true));
     return parameter;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 #include <string_view>
+#include <utility>
 
 #include "model/decoders/decoder.h"
 #include "nn/conv/frame_pool.h"
@@ -52,11 +53,21 @@ void check_pooled_decoder() {
   const bool has_pool = nn::supports_video_conv(latent);  // It needs a CPU with AVX2.
   EXPECT_EQ(memory->pooled > memory->large / 4, has_pool);
   const ClipExtent lq{9, 128, 128}, smaller{9, 128, 124};
-  const std::int64_t planned = result_bytes(lq) + config->packed_step_bytes(lq, 4);
+  const std::int64_t planned = result_bytes(lq) + config->packed_step_bytes(lq, 4, false);
   EXPECT_GE(planned, memory->peak);
   EXPECT_EQ(planned < config->step_bytes(lq, 4), has_pool);
-  EXPECT_EQ(config->packed_step_bytes(smaller, 4), config->step_bytes(smaller, 4));
+  EXPECT_EQ(config->packed_step_bytes(smaller, 4, false), config->step_bytes(smaller, 4));
   EXPECT_LT(((pooled - expected).abs().max() / expected.std()).item<double>(), 1e-3);
+
+  const std::int64_t wide_peak = std::exchange(memory->peak, memory->held);
+  const std::int64_t before = memory->held;
+  decoder->allow_bf16_caches();
+  decoder->decode_streamed(latent, {});
+  const std::int64_t narrow_peak = memory->peak - before;
+  const std::int64_t planned_narrow = result_bytes(lq) + config->packed_step_bytes(lq, 4, true);
+  EXPECT_GE(planned_narrow, narrow_peak);
+  EXPECT_EQ(planned_narrow < planned, has_pool);
+  EXPECT_EQ(narrow_peak < wide_peak * 9 / 10, has_pool);
 }
 
 TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) { check_pooled_decoder(); }

@@ -51,6 +51,22 @@ TEST_F(WanVaeWinograd, MatchesFloat64InStepsOfAnyLength) {
   }
 }
 
+TEST_F(WanVaeWinograd, WithBf16CachesIsMoreExactThanInBf16AndLeavesTrainingAlone) {
+  const at::Tensor exact = make(at::kDouble).decode(latent_);
+  const auto error = [&](const at::Tensor& frames) {
+    return (frames - exact).norm().item<double>();
+  };
+  WanVaeDecoder decoder = make(at::kFloat);
+  const double in_fp32 = error(decoder.decode_streamed(latent_, 1));
+  decoder.allow_bf16_caches();
+  for (const std::int64_t step : {1, 2}) {
+    const double rounded = error(decoder.decode_streamed(latent_, step));
+    EXPECT_GT(rounded, 10 * in_fp32);
+    EXPECT_LT(rounded, error(make(at::kBFloat16).decode(latent_)) / 2);
+  }
+  EXPECT_LT(error(decoder.decode(latent_.clone().requires_grad_())), 2 * in_fp32);
+}
+
 TEST_F(WanVaeWinograd, ComputesEverySpatialConvolutionUnlessItsWeightsLearn) {
   static int calls = 0, gradient_calls = 0;
   const WanVaeDecoder decoder = make(at::kFloat);

@@ -18,7 +18,8 @@ inline constexpr std::int64_t kScale = 4;
 
 struct LoadOptions {
   c10::Device device = c10::Device(c10::kCPU);
-  c10::ScalarType precision = c10::kFloat;  ///< of weights and matrix products
+  /// Of weights and matrix products. On a CPU without AMX, bf16 applies only to the DiT.
+  c10::ScalarType precision = c10::kFloat;
   /// Those that only models of one kind have, by name: {"repeat-frames", "2"} (`oasis-infer
   /// --help`).
   std::map<std::string, std::string> options = {};

@@ -62,6 +62,10 @@ class WanVaeDecoder {
   /// A block that could overflow keeps the direct convolution, with a warning.
   void use_temporal_winograd();
 
+  /// From now on, float32 passes without gradients on a CPU with AVX2 store the normalised inputs
+  /// of the convolutions in bf16. That halves the frames that the layers cache.
+  void allow_bf16_caches();
+
  private:
   std::shared_ptr<WanVaeHalf> half_;
   bool recompute_ = false;

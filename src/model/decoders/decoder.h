@@ -73,6 +73,9 @@ class Decoder {
   /// `WanVaeDecoder::use_temporal_winograd`, once the weights are loaded.
   virtual void use_temporal_winograd() {}
 
+  /// `WanVaeDecoder::allow_bf16_caches`, for inference in bf16.
+  virtual void allow_bf16_caches() {}
+
   virtual const nn::NamedTensors& parameters() const = 0;
 };
 
@@ -121,10 +124,11 @@ class DecoderConfig {
   /// Multiply-adds for a latent (see `StageMacs`).
   virtual double macs(const LatentSize& latent) const = 0;
   /// Upper estimate of the bytes that `decode_streamed` holds beside the result; `element`: of a
-  /// value in the model's precision.
+  /// value in the decoder's dtype.
   virtual std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const = 0;
-  /// The same on the CPU, after `Decoder::pack_weights`.
-  virtual std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element) const {
+  /// The same on the CPU, after `Decoder::pack_weights` and, if `bf16_caches`, `allow_bf16_caches`.
+  virtual std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element,
+                                         bool /*bf16_caches*/) const {
     return step_bytes(lq, element);
   }
   /// Upper estimate of the elements of its largest tensor.

@@ -11,6 +11,7 @@
 #include "nn/conv/frame_pool.h"
 #include "nn/conv/onednn.h"
 #include "nn/conv/video_conv.h"
+#include "nn/conv/video_conv_filters.h"
 
 namespace oasis::model {
 namespace {
@@ -53,6 +54,7 @@ class WanDecoder final : public Decoder {
   void pack_weights() override { is_for_inference_ = true; }
   void set_recompute(bool on) override { network_.set_recompute(on); }
   void use_temporal_winograd() override { network_.use_temporal_winograd(); }
+  void allow_bf16_caches() override { network_.allow_bf16_caches(); }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
 
  private:
@@ -123,14 +125,29 @@ class WanDecoderConfig final : public DecoderConfig {
   /// Every frame by the whole 3-D kernel: a first-principles count of `vae.py`.
   double macs(const LatentSize& latent) const override;
 
+  /// In frames of the outermost level: 25 that the layers remember, and for each frame of a step 4
+  /// (bf16) or 10 (fp32) of inputs, results and what convolutions on the CPU reorder or transform.
+  /// In fp32 the widest layer's transformed filters come on top.
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override {
     const std::int64_t pixels = 16 * lq.height * lq.width;
-    return bytes_of_step(latents_per_step(vae_.dim, pixels), pixels, element);
+    const std::int64_t frames = frames_per_latent * latents_per_step(vae_.dim, pixels);
+    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest(), widest());
+    return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
   }
-  std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element) const override {
+
+  /// With a pool, a step has four frames, and each takes five: a block's input, a convolution's
+  /// input and result, the cache that they replace, and the heap's share. Channels that do not
+  /// fill whole vectors need padded copies of the input and the result as well.
+  std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element,
+                                 bool bf16_caches) const override {
     const std::int64_t pixels = 16 * lq.height * lq.width;
-    return decodes_with_pool(vae_.dim, pixels, element) ? bytes_of_step(1, pixels, element)
-                                                        : step_bytes(lq, element);
+    if (!decodes_with_pool(vae_.dim, pixels, element)) return step_bytes(lq, element);
+    const std::int64_t frame = vae_.dim * pixels * element, step = frames_per_latent * frame;
+    const std::int64_t lanes = nn::whole_lanes(vae_.dim);
+    const std::int64_t padded = lanes == vae_.dim ? 0 : 2 * step / vae_.dim * lanes;
+    return 25 * frame / (bf16_caches ? 2 : 1) + 5 * step + padded +
+           nn::video_conv_filter_bytes(widest(), widest()) +
+           std::min(4 * step, nn::video_conv_block_bytes(widest()));
   }
 
   /// The input of the last upsampling's convolution: a step's frames at twice the outer width.
@@ -168,16 +185,7 @@ class WanDecoderConfig final : public DecoderConfig {
   }
 
  private:
-  /// In frames of the outermost level: 25 that the layers remember, and for each frame of a step 4
-  /// (bf16) or 10 (fp32) of inputs, results and what convolutions on the CPU reorder or transform.
-  /// In fp32 the widest layer's transformed filters come on top.
-  std::int64_t bytes_of_step(std::int64_t latents, std::int64_t pixels,
-                             std::int64_t element) const {
-    const std::int64_t frames = frames_per_latent * latents;
-    const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
-    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest);
-    return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
-  }
+  std::int64_t widest() const { return vae_.dim * std::ranges::max(vae_.dim_mult); }
 
   WanVaeConfig vae_;
 };

@@ -9,6 +9,7 @@
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
 #include "core/interrupt.h"
+#include "core/precision.h"
 #include "model/flashvsr/memory.h"
 #include "model/flashvsr/noise.h"
 #include "model/flashvsr/published_names.h"
@@ -60,7 +61,9 @@ FlashVsr::FlashVsr(const Settings& settings, const Weights& weights,
     : settings_(settings),
       options_(options),
       projector_(settings.projector, settings.dit.dim, weights_options(options)),
-      decoder_(make_decoder(settings, weights_options(options))) {
+      decoder_(make_decoder(settings, weights_options(options).dtype(convolution_precision(
+                                          options.precision, options.device)))) {
+  if (options.precision == at::kBFloat16) decoder_->allow_bf16_caches();
   const at::NoGradGuard no_grad;
   projector_.load(weights.projector, "FlashVSR's projector");
   checkpoint::load_strictly(decoder_->parameters(), weights.decoder, "FlashVSR's decoder",

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "core/gpu_generation.h"
+#include "core/precision.h"
 
 namespace oasis::flashvsr {
 namespace {
@@ -18,7 +19,13 @@ struct TileShape {
   c10::Device device;
   std::int64_t element;  ///< bytes per tensor element
   std::int64_t pixels;   ///< pixels per frame of the tile's output
+  c10::ScalarType precision = c10::kFloat;
 
+  /// Returns the bytes per element in the decoder.
+  std::int64_t decoder_element() const {
+    const bool widens = convolution_precision(precision, device) != precision;
+    return widens ? kFloat : element;
+  }
   std::int64_t latents() const { return std::ranges::max(settings.stream.chunk_latents); }
   std::int64_t frames() const { return 4 * latents(); }
   /// Returns the number of elements in one layer's keys for a group of two latent frames.
@@ -48,7 +55,8 @@ std::int64_t transformer_bytes(const TileShape& tile) {
 std::int64_t decoder_bytes(const TileShape& tile) {
   const std::int64_t chunk = tile.frames() * kRgbFloats * tile.pixels;
   if (const auto& wan = tile.settings.decoder.wan_vae) {
-    return 2 * chunk + wan->step_bytes({tile.frames(), 1, tile.pixels / 16}, tile.element);
+    return 2 * chunk +
+           wan->step_bytes({tile.frames(), 1, tile.pixels / 16}, tile.decoder_element());
   }
   const auto& widths = tile.settings.decoder.widths;
   // Count four frames of features at half resolution, and two feature maps of one frame at full
@@ -57,7 +65,7 @@ std::int64_t decoder_bytes(const TileShape& tile) {
       widths[2] * (tile.device.is_cpu() ? 3 : 1) + widths[3] + std::max(widths[2], widths[3]);
   // The conditioning frames and the output frames are held throughout. On top of them come either
   // the feature maps or the concatenated copy of the output.
-  return 2 * chunk + std::max(values * tile.element * tile.pixels, chunk);
+  return 2 * chunk + std::max(values * tile.decoder_element() * tile.pixels, chunk);
 }
 
 /// Returns the bytes of state that the projector and the decoder carry from chunk to chunk.
@@ -65,10 +73,11 @@ std::int64_t past_bytes(const TileShape& tile) {
   const auto& projector = tile.settings.projector;
   const auto& widths = tile.settings.decoder.widths;
   const std::int64_t unshuffled = 3 * projector.unshuffle * projector.unshuffle;
-  return (2 * (unshuffled + projector.widths[0]) * tile.pixels / kTokenPixels +
-          3 * (widths[0] * tile.pixels / 64 + widths[1] * tile.pixels / 16 +
-               widths[2] * tile.pixels / 4)) *
-         tile.element;
+  return 2 * (unshuffled + projector.widths[0]) * tile.pixels / kTokenPixels * tile.element +
+         3 *
+             (widths[0] * tile.pixels / 64 + widths[1] * tile.pixels / 16 +
+              widths[2] * tile.pixels / 4) *
+             tile.decoder_element();
 }
 
 /// Returns the bytes of the bfloat16 KV caches in pinned memory, where allocations are rounded up
@@ -105,7 +114,7 @@ model::StreamBytes stream_bytes(const Settings& settings, const model::LoadOptio
   const std::int64_t width = model::kScale * tiles.cols.front().count;
   const TileShape tile{settings, loaded.device,
                        static_cast<std::int64_t>(c10::elementSize(loaded.precision)),
-                       height * width};
+                       height * width, loaded.precision};
   const std::int64_t count = tiles.count();
   const std::int64_t frame =
       kRgbFloats * model::kScale * model::kScale * tiles.padded.height * tiles.padded.width;

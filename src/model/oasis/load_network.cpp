@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "model/model_files.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/network.h"
@@ -38,6 +39,10 @@ std::shared_ptr<WanDit> load_dit(const ModelFolder& model, const WanDitConfig& c
   auto dit = std::make_shared<WanDit>(config, weights_options(options));
   load_part(frozen_parameters(*dit), model, "dit", choice);
   return dit;
+}
+
+at::TensorOptions convolution_options(const LoadOptions& options) {
+  return weights_options(options).dtype(convolution_precision(options.precision, options.device));
 }
 
 at::Tensor load_prompt(const ModelFolder& model, const ModelDescription& about,
@@ -83,7 +88,7 @@ Network Network::uninitialised(const ModelDescription& description, const LoadOp
   network.projector = std::make_shared<Projector>(description.projector, description.vae.z_dim,
                                                   at::device(options.device).dtype(at::kFloat));
   network.dit = std::make_shared<WanDit>(description.dit, weights_options(options));
-  network.decoder = description.decoder->make(weights_options(options));
+  network.decoder = description.decoder->make(convolution_options(options));
   return network;
 }
 
@@ -130,14 +135,14 @@ std::unique_ptr<Encoder> load_encoder(const ModelFolder& model, const ModelDescr
                                              "the model with oasis-convert wan --vae",
                                              path.string()));
   }
-  auto encoder = about.decoder->make_encoder(about.vae, weights_options(options));
+  auto encoder = about.decoder->make_encoder(about.vae, convolution_options(options));
   load_weights_into(encoder->parameters(), model, path.filename());
   return encoder;
 }
 
 std::unique_ptr<Decoder> load_decoder(const ModelFolder& model, const ModelDescription& about,
                                       const LoadOptions& options, WeightsChoice choice) {
-  auto decoder = about.decoder->make(weights_options(options));
+  auto decoder = about.decoder->make(convolution_options(options));
   load_part(decoder->parameters(), model, "decoder", choice);
   return decoder;
 }

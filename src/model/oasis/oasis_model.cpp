@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/gpu_generation.h"
+#include "core/precision.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/error.h"
 #include "oasis/model/adapter.h"
@@ -87,6 +88,7 @@ std::unique_ptr<OasisModel> OasisModel::for_inference(Network network, const Loa
   network.fold_conditioning();
   pack_block_weights(*network.dit);
   network.decoder->pack_weights();
+  if (options.precision == at::kBFloat16) network.decoder->allow_bf16_caches();
   if (!options.direct_convolution) network.decoder->use_temporal_winograd();
   return std::make_unique<OasisModel>(std::move(network), options);
 }
@@ -167,7 +169,8 @@ std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
 }
 
 std::int64_t OasisModel::decoder_bytes(const ClipExtent& clip) const {
-  const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
+  const c10::ScalarType dtype = convolution_precision(options_.precision, options_.device);
+  const auto element = static_cast<std::int64_t>(c10::elementSize(dtype));
   const DecoderConfig& decoder = *about().decoder;
   if (options_.device.is_cuda())
     return decoder.gpu_bytes(clip, element, has_fused_kernels(options_.device));
@@ -175,8 +178,10 @@ std::int64_t OasisModel::decoder_bytes(const ClipExtent& clip) const {
   // result twice.
   const std::int64_t result = result_bytes(clip);
   // The outline of a custom model has no decoder, and that model does not pack its own.
-  const std::int64_t step = network_.decoder ? decoder.packed_step_bytes(clip, element)
-                                             : decoder.step_bytes(clip, element);
+  const std::int64_t step =
+      network_.decoder
+          ? decoder.packed_step_bytes(clip, element, options_.precision == at::kBFloat16)
+          : decoder.step_bytes(clip, element);
   return result + std::max(step, result);
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "model/model_files.h"
 #include "model/realesrgan/probe_image.h"
 #include "nn/custom_kernels.h"
@@ -109,7 +110,8 @@ std::int64_t FrameNetwork::largest_tensor(std::int64_t frames, std::int64_t heig
 
 std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
                                                  const checkpoint::StateDict& weights,
-                                                 const model::LoadOptions& options) {
+                                                 model::LoadOptions options) {
+  options.precision = convolution_precision(options.precision, options.device);
   if (card.network != "rrdb" && card.network != "compact" && card.network != "span") {
     throw Error(ExitCode::usage, fmt::format("{}: unknown network '{}': use rrdb, compact or span",
                                              card.name, card.network));

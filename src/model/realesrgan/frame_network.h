@@ -60,7 +60,7 @@ class FrameNetwork : public model::ClipModel {
 /// architecture or scale.
 std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
                                                  const checkpoint::StateDict& weights,
-                                                 const model::LoadOptions& options);
+                                                 model::LoadOptions options);
 
 /// Loads a folder whose model.yaml names such a network, or a weight file.
 std::unique_ptr<FrameNetwork> load_frame_network(const model::ModelFolder& folder,

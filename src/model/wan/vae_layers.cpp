@@ -159,6 +159,10 @@ at::Tensor CausalConv3d::run_winograd(at::Tensor x, const NormSilu* norm,
   at::Tensor& slot = stream.next_slot();
   nn::VideoFrames input;
   input.group = stream.frames_per_latent;
+  const bool rounds = stream.bf16_caches && without_gradients(x);
+  const auto normalised = [&](const at::Tensor& frames) {
+    return rounds ? norm->forward_to_bf16(frames) : norm->forward(frames);
+  };
   if (slot.defined()) {
     input.parts.push_back(slot);
     input.context = slot.size(2);
@@ -169,10 +173,10 @@ at::Tensor CausalConv3d::run_winograd(at::Tensor x, const NormSilu* norm,
   if (others > 0) {
     // Unlike two slices, a split keeps the gradient in channels_last_3d.
     const std::vector<at::Tensor> split = x.split_with_sizes({others, kept}, 2);
-    input.parts.push_back(norm != nullptr ? norm->forward(split.front()) : split.front());
+    input.parts.push_back(norm != nullptr ? normalised(split.front()) : split.front());
     x = split.back();
   }
-  const at::Tensor newest = norm != nullptr ? norm->forward(x) : kept_frames(x, kept);
+  const at::Tensor newest = norm != nullptr ? normalised(x) : kept_frames(x, kept);
   input.parts.push_back(newest);
   x.reset();
   at::Tensor out = frozen_video_conv(input, weight_, bias_, residual);

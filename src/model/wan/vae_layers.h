@@ -24,6 +24,7 @@ struct CausalStream {
   /// At the layer that runs. Winograd along time groups no more frames, so that a later latent
   /// frame cannot change the rounding of earlier frames.
   std::int64_t frames_per_latent = 1;
+  bool bf16_caches = false;  ///< see `WanVaeDecoder::allow_bf16_caches`
 
   at::Tensor& next_slot();
 };
@@ -35,6 +36,8 @@ class NormSilu {
 
   /// x `[B, C, T, H, W]` -> the same shape.
   at::Tensor forward(const at::Tensor& x) const;
+  /// The same of a float32 x on the CPU, rounded to bf16. Not differentiable.
+  at::Tensor forward_to_bf16(const at::Tensor& x) const;
   /// The same of x + `bias` `[C]` (or undefined), written behind `before` frames, which are `slot`
   /// and, in front of it, zeros; result `[B, C, before + T, H, W]`. Outside of training one pass
   /// over memory, on the CPU and on GPUs.

@@ -23,58 +23,62 @@ using nn::fast_exp;
 
 constexpr std::int64_t lanes = 16;
 
-OASIS_CLONES float sum_of_squares(const float* x, std::int64_t n) {
+template <typename T>
+[[gnu::always_inline]] inline float sum_of_squares(const T* x, std::int64_t n) {
   float partial[lanes] = {};
   std::int64_t i = 0;
   for (; i + lanes <= n; i += lanes) {
-    for (std::int64_t j = 0; j < lanes; ++j) partial[j] += x[i + j] * x[i + j];
+#pragma omp simd
+    for (std::int64_t j = 0; j < lanes; ++j) partial[j] += float{x[i + j]} * float{x[i + j]};
   }
   float sum = 0.0F;
-  for (; i < n; ++i) sum += x[i] * x[i];
+  for (; i < n; ++i) sum += float{x[i]} * float{x[i]};
   for (float value : partial) sum += value;
   return sum;
 }
 
-OASIS_CLONES void scale_silu(const float* x, const float* gamma, float scale, float* out,
-                             std::int64_t n) {
-  for (std::int64_t i = 0; i < n; ++i) {
-    const float y = x[i] * scale * gamma[i];
-    out[i] = y / (1.0F + fast_exp(-y));
+/// Finds the norms of several rows before it uses them, so that their latencies overlap.
+template <typename From, typename To>
+OASIS_CLONES void norm_silu_range(const From* x, const float* gamma, float root, To* out,
+                                  std::int64_t rows, std::int64_t n) {
+  constexpr std::int64_t together = 8;
+  for (std::int64_t first = 0; first < rows; first += together) {
+    const std::int64_t count = std::min(together, rows - first);
+    float scales[together];
+    for (std::int64_t row = 0; row < count; ++row) {
+      scales[row] = root / std::max(std::sqrt(sum_of_squares(x + row * n, n)), 1e-12F);
+    }
+    for (std::int64_t row = 0; row < count; ++row, x += n, out += n) {
+#pragma omp simd  // `out` may be `x`
+      for (std::int64_t i = 0; i < n; ++i) {
+        const float y = float{x[i]} * scales[row] * gamma[i];
+        nn::store_value(y / (1.0F + fast_exp(-y)), out[i]);
+      }
+    }
   }
 }
 
-void run_row(const float* x, const float* gamma, float root, float* out, std::int64_t n) {
-  const float norm = std::max(std::sqrt(sum_of_squares(x, n)), 1e-12F);
-  scale_silu(x, gamma, root / norm, out, n);
-}
-
 /// out = SiLU(x * gamma * sqrt(C) / max(|x|, 1e-12)) for `rows` rows of `channels` values, on the
-/// CPU, float32 arithmetic. x and out may be the same memory. Float or BFloat16.
-void norm_silu_rows(const at::Tensor& gamma, const void* x, void* out, std::int64_t rows,
-                    c10::ScalarType type) {
+/// CPU, in float32 arithmetic. x and out are each Float or BFloat16, and may be the same memory.
+void norm_silu_rows(const at::Tensor& gamma, const at::Tensor& x, const at::Tensor& out) {
   RECORD_FUNCTION("oasis::norm_silu_rows", std::vector<c10::IValue>());
   const std::int64_t n = gamma.numel();
   const at::Tensor wide = gamma.reshape({n}).to(at::kFloat).contiguous();
   const float* g = wide.const_data_ptr<float>();
   const float root = std::sqrt(static_cast<float>(n));
-  at::parallel_for(0, rows, std::max<std::int64_t>(1, 32768 / n),
-                   [&](std::int64_t a, std::int64_t b) {
-                     if (type == at::kFloat) {
-                       const auto* from = static_cast<const float*>(x);
-                       auto* to = static_cast<float*>(out);
-                       for (std::int64_t r = a; r < b; ++r)
-                         run_row(from + r * n, g, root, to + r * n, n);
-                       return;
-                     }
-                     std::vector<float> row(static_cast<std::size_t>(n));
-                     const auto* from = static_cast<const at::BFloat16*>(x);
-                     auto* to = static_cast<at::BFloat16*>(out);
-                     for (std::int64_t r = a; r < b; ++r) {
-                       nn::cast_values(from + r * n, row.data(), n);
-                       run_row(row.data(), g, root, row.data(), n);
-                       nn::cast_values(row.data(), to + r * n, n);
-                     }
-                   });
+  const auto run = [&]<typename From, typename To>(const From* from, To* to) {
+    const std::int64_t grain = std::max<std::int64_t>(1, 32768 / n);
+    at::parallel_for(0, x.numel() / n, grain, [&](std::int64_t begin, std::int64_t end) {
+      norm_silu_range(from + begin * n, g, root, to + begin * n, end - begin, n);
+    });
+  };
+  if (x.scalar_type() != at::kFloat) {
+    run(x.const_data_ptr<at::BFloat16>(), out.data_ptr<at::BFloat16>());
+  } else if (out.scalar_type() != at::kFloat) {
+    run(x.const_data_ptr<float>(), out.data_ptr<at::BFloat16>());
+  } else {
+    run(x.const_data_ptr<float>(), out.data_ptr<float>());
+  }
 }
 
 /// `[C]` or `[C, 1, ...]` beside `[B, C, ...]`.
@@ -90,8 +94,7 @@ void norm_silu_into(const at::Tensor& x, const at::Tensor& bias, const at::Tenso
   if (nn::try_norm_silu(x, bias, gamma, out)) return;
   const at::Tensor in = bias.defined() ? x + per_channel(bias, x) : x;
   if (fused_cpu_path(in)) {
-    norm_silu_rows(gamma, in.const_data_ptr(), out.mutable_data_ptr(), in.numel() / in.size(1),
-                   in.scalar_type());
+    norm_silu_rows(gamma, in, out);
   } else {
     out.copy_(at::silu(rms_norm_channels(in, gamma)));
   }
@@ -139,6 +142,13 @@ at::Tensor NormSilu::forward(const at::Tensor& x) const {
       x.split(std::max<std::int64_t>(1, values_at_once * x.size(2) / x.numel()), 2);
   for (at::Tensor& some : frames) some = nn::recompute(part, {some}, {gamma_});
   return at::cat(frames, 2);
+}
+
+at::Tensor NormSilu::forward_to_bf16(const at::Tensor& x) const {
+  const at::Tensor pixels = x.movedim(1, -1).contiguous();
+  const at::Tensor out = nn::pooled_empty(pixels.sizes(), at::kBFloat16);
+  norm_silu_rows(gamma_, pixels, out);
+  return out.movedim(-1, 1);
 }
 
 at::Tensor NormSilu::forward_behind(const at::Tensor& slot, std::int64_t before,

@@ -133,6 +133,7 @@ struct WanVaeHalf {
   at::Tensor run(const at::Tensor& input, std::int64_t input_frames_per_latent,
                  CausalStream& stream) const {
     stream.cursor = 0;
+    stream.bf16_caches = bf16_caches;
     const std::int64_t first = stream.at_start ? 1 : 0;
     const std::int64_t latents = (input.size(2) - first) / input_frames_per_latent;
     at::Tensor x = input.to(store.items().front().second.scalar_type());
@@ -162,6 +163,7 @@ struct WanVaeHalf {
   std::vector<Layer> layers;
   /// The decoder's blocks behind an upsampling in time. The others get too few frames at once.
   std::vector<std::shared_ptr<ResidualBlock>> upsampled_blocks;
+  bool bf16_caches = false;
 };
 
 at::Tensor WanVaeHalf::decode_checkpointed(const at::Tensor& latent, CausalStream& stream) const {
@@ -229,6 +231,8 @@ void WanVaeDecoder::use_temporal_winograd() {
       "convolution instead of Winograd",
       overflowing);
 }
+
+void WanVaeDecoder::allow_bf16_caches() { half_->bf16_caches = true; }
 
 at::Tensor WanVaeDecoder::decode_streamed(const at::Tensor& latent,
                                           std::int64_t latents_per_step) const {

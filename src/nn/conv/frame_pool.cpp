@@ -77,10 +77,14 @@ at::Tensor FramePool::take(std::int64_t elements) {
 
 at::Tensor pooled_empty(at::IntArrayRef sizes, const at::TensorOptions& options) {
   const std::int64_t elements = c10::multiply_integers(sizes);
-  const bool is_pooled = current_frame_pool != nullptr && options.device().is_cpu() &&
-                         options.dtype() == at::kFloat &&
-                         elements * std::int64_t{sizeof(float)} >= FramePool::kMinBytes;
-  return is_pooled ? current_frame_pool->take(elements).view(sizes) : at::empty(sizes, options);
+  const auto bytes = elements * static_cast<std::int64_t>(options.dtype().itemsize());
+  if (current_frame_pool == nullptr || !options.device().is_cpu() ||
+      bytes < std::int64_t{kFrameBlock}) {
+    return at::empty(sizes, options);
+  }
+  const at::Tensor buffer =
+      current_frame_pool->take(at::ceil_div<std::int64_t>(bytes, sizeof(float)));
+  return buffer.view(options.dtype().toScalarType()).narrow(0, 0, elements).view(sizes);
 }
 
 }  // namespace oasis::nn

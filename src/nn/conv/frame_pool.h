@@ -15,7 +15,7 @@ namespace oasis::nn {
 /// so it holds only as many as its tensors needed at one time.
 class FramePool {
  public:
-  /// Smaller tensors are left to the heap.
+  /// A pool is worth having for frames of at least this size.
   static constexpr std::int64_t kMinBytes = std::int64_t{8} << 20;
 
   FramePool();
@@ -32,7 +32,7 @@ class FramePool {
   FramePool* outer_;
 };
 
-/// As `at::empty`, but the thread's pool, if there is one, serves large float32 CPU tensors.
+/// As `at::empty`, but the thread's pool, if there is one, serves large CPU tensors.
 at::Tensor pooled_empty(at::IntArrayRef sizes, const at::TensorOptions& options);
 
 }  // namespace oasis::nn

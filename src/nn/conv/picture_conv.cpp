@@ -26,17 +26,11 @@ std::int64_t inner_step(c10::ScalarType precision) {
   return precision == at::kFloat ? lane_count : 2 * lane_count;
 }
 
-/// `[n, C, O]`, with zeros for missing channels, as the products take it: bf16 with pairs of input
-/// channels side by side, `[n, C / 2, O, 2]`.
-at::Tensor packed_filters(const at::Tensor& filters, c10::ScalarType precision) {
-  const std::int64_t in = at::round_up(filters.size(1), inner_step(precision));
-  const std::int64_t out = at::round_up(filters.size(2), lane_count);
-  at::Tensor packed = at::constant_pad_nd(filters.to(precision),
-                                          {0, out - filters.size(2), 0, in - filters.size(1)});
-  if (precision == at::kBFloat16) {
-    packed = packed.view({packed.size(0), in / 2, 2, out}).transpose(2, 3);
-  }
-  return packed.contiguous();
+/// Returns `filters` `[n, C, O]` in float32, with zeros for missing channels.
+at::Tensor padded_filters(const at::Tensor& filters) {
+  const std::int64_t in = at::round_up(filters.size(1), lane_count) - filters.size(1);
+  const std::int64_t out = at::round_up(filters.size(2), lane_count) - filters.size(2);
+  return at::constant_pad_nd(filters.to(at::kFloat), {0, out, 0, in}).contiguous();
 }
 
 at::Tensor padded_values(const at::Tensor& values) {
@@ -60,7 +54,7 @@ struct ConvRun {
 
   /// The layout of the transformed `tiles` of `in` or `out`.
   TileRow tile_row(std::int64_t tiles, const at::Tensor& of) const {
-    const std::int64_t slot = side() > 2 ? std::max(in.size(2), out.size(2)) : 0;
+    const std::int64_t slot = std::max(in.size(2), out.size(2));
     return {tiles, of.size(2), tiles, /*prefetch=*/false, slot, weight.size(0) + 1};
   }
   const char* pixel(std::int64_t y, std::int64_t x) const;
@@ -164,42 +158,31 @@ void ConvRun::winograd_part(std::int64_t row, std::int64_t first, std::int64_t t
                             float* buffer) const {
   static const std::vector<float> outside(4096);  // a pixel of zeros
   const std::int64_t points = side() + 2, columns = side() * tiles + 2;
-  std::vector<const void*> pixels(static_cast<std::size_t>(points * columns), outside.data());
+  std::vector<const float*> pixels(static_cast<std::size_t>(points * columns), outside.data());
   const std::int64_t left = side() * first - 1;
   const std::int64_t end = std::min(columns, (in.size(1) << halvings) - left);
-  const std::int64_t step = in.stride(1) * static_cast<std::int64_t>(in.element_size());
+  const std::int64_t step = in.stride(1);
   for (std::int64_t i = 0; i < points; ++i) {
     const std::int64_t y = side() * row - 1 + i;
     if (y < 0 || y >> halvings >= in.size(0)) continue;
-    const char* line = pixel(y >> halvings, 0);
-    const void** seen = pixels.data() + i * columns;
+    const auto* line = reinterpret_cast<const float*>(pixel(y >> halvings, 0));
+    const float** seen = pixels.data() + i * columns;
     for (std::int64_t j = left < 0 ? 1 : 0; j < end; ++j) {
       seen[j] = line + ((left + j) >> halvings) * step;
     }
   }
   const TileRow read = tile_row(tiles, in), made = tile_row(tiles, out);
   float* products = buffer;
-  char* inputs =
-      reinterpret_cast<char*>(buffer) + PointBuffer(read, made, in.scalar_type()).inputs_offset;
+  float* inputs = buffer + PointBuffer(read, made).inputs_offset;
   winograd_inputs(pixels.data(), side(), read, inputs);
-  const auto multiply = [&]<typename T>(const T* from, std::int64_t channels) {
-    const T* filters = weight.const_data_ptr<T>();
-    for (std::int64_t point = 0; point < points * points; ++point) {
-      float* to = products + point * made.stride();
-      // Where pixels repeat, the difference of the middle two is 0, and so are these products.
-      if (halvings == 1 && points == 4 && (point % 4 == 2 || point / 4 == 2)) {
-        std::fill_n(to, made.stride(), 0.0F);
-        continue;
-      }
-      onednn::multiply(
-          {tiles, made.channels, channels}, {from + point * read.stride(), read.tile_stride()},
-          filters + point * read.channels * made.channels, {to, made.tile_stride()}, false);
-    }
-  };
-  side() > 2 ? multiply(reinterpret_cast<const float*>(inputs), used_channels)
-             : multiply(reinterpret_cast<const at::BFloat16*>(inputs), read.channels);
+  for (std::int64_t point = 0; point < points * points; ++point) {
+    onednn::multiply({tiles, made.channels, used_channels},
+                     {inputs + point * read.stride(), read.tile_stride()},
+                     weight.const_data_ptr<float>() + point * read.channels * made.channels,
+                     {products + point * made.stride(), made.tile_stride()}, false);
+  }
   winograd_outputs(products, side(), made,
-                   target(side() * row, side() * first, side(), side() * tiles), out.scalar_type());
+                   target(side() * row, side() * first, side(), side() * tiles));
 }
 
 void ConvRun::winograd() const {
@@ -207,15 +190,15 @@ void ConvRun::winograd() const {
   const std::int64_t rows = at::ceil_div(out.size(0), side());
   const std::int64_t columns = at::ceil_div(out.size(1), side());
   // Enough tiles to amortise a matmul call, and few enough to stay in the caches.
-  const std::int64_t most = side() > 2 && std::max(in.size(2), out.size(2)) <= 64 ? 80 : 40;
+  const std::int64_t most = std::max(in.size(2), out.size(2)) <= 64 ? 80 : 40;
   const std::int64_t parts = at::ceil_div(columns, most), tiles = at::ceil_div(columns, parts);
   at::parallel_for(0, rows * parts, 1, [&](std::int64_t begin, std::int64_t end) {
-    const PointBuffer largest(tile_row(tiles, in), tile_row(tiles, out), in.scalar_type());
-    const at::Tensor buffer = at::empty({largest.bytes}, at::kByte);
+    const PointBuffer largest(tile_row(tiles, in), tile_row(tiles, out));
+    const at::Tensor buffer = at::empty({largest.size}, at::kFloat);
     for (std::int64_t part = begin; part < end; ++part) {
       const std::int64_t first = part % parts * tiles;
       winograd_part(part / parts, first, std::min(tiles, columns - first),
-                    static_cast<float*>(buffer.mutable_data_ptr()));
+                    buffer.mutable_data_ptr<float>());
     }
     onednn::release();
   });
@@ -234,7 +217,8 @@ at::Tensor every_pixel_twice(const at::Tensor& picture) {
 ConvMethod fastest_conv(c10::ScalarType precision, c10::Device device) {
   if (!device.is_cpu()) return ConvMethod::torch;
   if (precision == at::kBFloat16 && has_matrix_units()) return ConvMethod::direct;
-  return onednn::multiplies(precision) ? ConvMethod::winograd : ConvMethod::torch;
+  return precision == at::kFloat && onednn::multiplies(precision) ? ConvMethod::winograd
+                                                                  : ConvMethod::torch;
 }
 
 std::int64_t whole_channels(std::int64_t channels, c10::ScalarType precision, ConvMethod method) {
@@ -255,11 +239,10 @@ PictureConv::PictureConv(const at::Tensor& weight, const at::Tensor& bias, const
     if (slope.defined()) slope_ = slope.to(device, precision);
     return;
   }
-  const bool large = method == ConvMethod::large_winograd && precision == at::kFloat;
-  weight_ = method == ConvMethod::direct
-                ? tile_conv_filters(weight)
-                : packed_filters(winograd_filters(weight, large ? 6 : winograd_side(precision)),
-                                 precision);
+  const std::int64_t side =
+      method == ConvMethod::large_winograd ? kLargeWinogradSide : kWinogradSide;
+  weight_ = method == ConvMethod::direct ? tile_conv_filters(weight)
+                                         : padded_filters(winograd_filters(weight, side));
   bias_ = padded_values(bias);
   if (activation != ConvActivation::prelu) return;
   slope_ = padded_values(slope.defined() ? slope : at::ones_like(bias));

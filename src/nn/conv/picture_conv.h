@@ -11,8 +11,8 @@ namespace oasis::nn {
 enum class ConvMethod {
   torch,     ///< by torch's convolution: any device and precision
   direct,    ///< by the processor's matrix units: bf16 only
-  winograd,  ///< by oneDNN's small matrix products, 4 of 9 that direct ones would take
-  /// `winograd` with 6x6 tiles in float32: faster, but with four times the rounding error.
+  winograd,  ///< by oneDNN's small matmuls, with a quarter of the multiplications: float32 only
+  /// `winograd` with 6x6 tiles: faster, but with four times the rounding error.
   large_winograd,
 };
 

@@ -22,8 +22,8 @@
 namespace oasis::nn {
 namespace {
 
-constexpr std::int64_t kTileSide = winograd_side(at::kFloat);  ///< in output pixels
-constexpr std::int64_t kTileSpan = kTileSide + 2;              ///< in input pixels
+constexpr std::int64_t kTileSide = kWinogradSide;  ///< in output pixels
+constexpr std::int64_t kTileSpan = kTileSide + 2;  ///< in input pixels
 constexpr std::int64_t kFloatBytes = sizeof(float);
 
 /// Input channels per matmul, chosen so that a panel of filters stays in the L1 cache while all
@@ -62,21 +62,31 @@ class FrameList {
  public:
   void append(const at::Tensor& part) {
     for (const at::Tensor& frame : part.unbind(1)) frames_.push_back(frame);
+    has_bf16_ = has_bf16_ || part.scalar_type() == at::kBFloat16;
   }
+  bool has_bf16() const { return has_bf16_; }
   bool empty() const { return frames_.empty(); }
   /// Returns one frame as `[B, H, W, C]`.
   const at::Tensor& operator[](std::int64_t frame) const {
     return frames_[static_cast<std::size_t>(frame)];
   }
-  float* pixel(std::int64_t frame, std::int64_t clip, std::int64_t y, std::int64_t x) const {
+  /// Returns a row of a frame from column x on.
+  WeightedArray term(std::int64_t frame, std::int64_t clip, std::int64_t y, std::int64_t x,
+                     float factor) const {
     const at::Tensor& of = (*this)[frame];
     const at::IntArrayRef strides = of.strides();
-    return const_cast<float*>(of.const_data_ptr<float>()) + clip * strides[0] + y * strides[1] +
-           x * strides[2];
+    const std::int64_t index = clip * strides[0] + y * strides[1] + x * strides[2];
+    return {static_cast<const char*>(of.const_data_ptr()) + index * of.element_size(), factor,
+            of.scalar_type() == at::kBFloat16};
+  }
+  /// Returns a pixel of a float32 frame.
+  float* pixel(std::int64_t frame, std::int64_t clip, std::int64_t y, std::int64_t x) const {
+    return static_cast<float*>(const_cast<void*>(term(frame, clip, y, x, 1).values));
   }
 
  private:
   std::vector<at::Tensor> frames_;
+  bool has_bf16_ = false;
 };
 
 struct VideoConvOperands {
@@ -112,7 +122,7 @@ class VideoConvRun {
   struct Workspace {
     at::Tensor points;  ///< transformed inputs and products, laid out as in `PointBuffer`
     at::Tensor planes;  ///< pixels of one strip: an input plane, or all product planes
-    std::vector<const void*> pixels;
+    std::vector<const float*> pixels;
     std::vector<WeightedArray> terms;
   };
 
@@ -130,7 +140,7 @@ class VideoConvRun {
   const VideoConvOperands& operands_;
   std::int64_t height_, width_;  ///< the output size in pixels
   std::int64_t tile_rows_, tile_columns_;
-  bool sums_;  ///< whether some planes are weighted sums of frames (Winograd along time)
+  bool sums_;  ///< whether some planes are weighted sums of frames (Winograd along time), or cast
   std::int64_t strip_tiles_;
   at::Tensor bias_row_, zeros_, ones_;
 };
@@ -144,7 +154,7 @@ VideoConvRun::VideoConvRun(const VideoConvPlan& plan, const VideoConvFilters& fi
       width_(operands.output[0].size(2)),
       tile_rows_(at::ceil_div(height_, kTileSide)),
       tile_columns_(at::ceil_div(width_, kTileSide)),
-      sums_(!std::ranges::all_of(plan.inputs, is_single_term) ||
+      sums_(operands.input.has_bf16() || !std::ranges::all_of(plan.inputs, is_single_term) ||
             !std::ranges::all_of(plan.outputs, is_single_term)),
       strip_tiles_(sums_ ? std::max<std::int64_t>(2, kSummedStripChannels / filters.inputs())
                          : tile_columns_),
@@ -173,22 +183,21 @@ void VideoConvRun::point_to_pixels(const VideoConvPlan::Sum& plane, const Strip&
   const std::int64_t begin = std::max<std::int64_t>(left, 0);
   const std::int64_t end = std::min(left + columns, width_);
   const std::int64_t first = begin >> halvings, count = ((end - 1) >> halvings) - first + 1;
-  work.pixels.assign(static_cast<std::size_t>(kTileSpan * columns), zeros_.const_data_ptr());
+  work.pixels.assign(static_cast<std::size_t>(kTileSpan * columns), zeros_.const_data_ptr<float>());
   for (std::int64_t i = 0; i < kTileSpan; ++i) {
     const std::int64_t y = strip.y - 1 + i;
     if (y < 0 || y >= height_) continue;
     work.terms.clear();
     for (const auto& [frame, factor] : plane) {
-      work.terms.push_back(
-          {operands_.input.pixel(frame, strip.clip, y >> halvings, first), factor});
+      work.terms.push_back(operands_.input.term(frame, strip.clip, y >> halvings, first, factor));
     }
-    const float* line = work.terms.front().values;
-    if (!is_single_term(plane)) {
+    const auto* line = static_cast<const float*>(work.terms.front().values);
+    if (!is_single_term(plane) || work.terms.front().is_bf16) {
       float* sum = work.planes.mutable_data_ptr<float>() + i * columns * channels;
       weighted_sum(work.terms, count * channels, sum);
       line = sum;
     }
-    const void** to = work.pixels.data() + i * columns;
+    const float** to = work.pixels.data() + i * columns;
     for (std::int64_t x = begin; x < end; ++x) {
       to[x - left] = line + ((x >> halvings) - first) * channels;
     }
@@ -243,7 +252,7 @@ void VideoConvRun::write_frames(const float* products, std::int64_t tiles,
       to.residual_column_stride = made.channels;
     }
     winograd_outputs(products + (sum.front().index * tiles + strip.offset) * made.channels,
-                     kTileSide, made, to, at::kFloat);
+                     kTileSide, made, to);
     ++frame;
   }
 }
@@ -258,8 +267,8 @@ void VideoConvRun::write_sums(const float* products, std::int64_t tiles, const S
   PixelRows to = pixel_rows(strip, planes, row_stride);
   for (std::int64_t plane = 0; plane < plan_.product_planes; ++plane) {
     to.out = planes + plane * kTileSide * row_stride;
-    winograd_outputs(products + (plane * tiles + strip.offset) * made.channels, kTileSide, made, to,
-                     at::kFloat);
+    winograd_outputs(products + (plane * tiles + strip.offset) * made.channels, kTileSide, made,
+                     to);
   }
   for (std::int64_t row = 0; row < to.rows; ++row) {
     const std::int64_t y = strip.y + row;
@@ -284,7 +293,7 @@ void VideoConvRun::run_block(std::int64_t first, std::int64_t tiles, Workspace& 
   TileRow read{0, filters_.inputs(), std::ssize(plan_.inputs) * tiles, /*prefetch=*/true};
   const TileRow made{0, filters_.outputs(), plan_.product_planes * tiles};
   float* products = work.points.mutable_data_ptr<float>();
-  float* inputs = products + PointBuffer(read, made, at::kFloat).inputs_offset / kFloatBytes;
+  float* inputs = products + PointBuffer(read, made).inputs_offset;
   for (const Strip& strip : block) {
     read.tiles = strip.tiles;
     float* to = inputs + strip.offset * read.channels;
@@ -306,21 +315,24 @@ void VideoConvRun::run() const {
   const std::int64_t tiles = operands_.output[0].size(0) * tile_rows_ * tile_columns_;
   const std::int64_t planes =
       std::ranges::max(plan_.products, {}, &VideoConvPlan::Product::count).count;
-  // Every thread gets the same number of blocks, and block sizes differ by at most one tile.
+  // The blocks divide evenly among the threads, and their sizes differ by at most one tile.
   const std::int64_t wanted = at::ceil_div(tiles * planes, sums_ ? kWinogradBlockRows : kBlockRows);
   const std::int64_t blocks =
       std::min(tiles, at::round_up<std::int64_t>(wanted, at::get_num_threads()));
   const std::int64_t most = at::ceil_div(tiles, blocks), columns = kTileSide * strip_tiles_;
   const PointBuffer largest({most * std::ssize(plan_.inputs), filters_.inputs()},
-                            {most * plan_.product_planes, filters_.outputs()}, at::kFloat);
+                            {most * plan_.product_planes, filters_.outputs()});
   const std::int64_t strip_values =
       std::max(kTileSpan * (columns + 2) * filters_.inputs(),
                plan_.product_planes * kTileSide * (columns * filters_.outputs() + lane_count));
-  at::parallel_for(0, blocks, 1, [&](std::int64_t begin, std::int64_t end) {
+  const std::int64_t workers = std::min<std::int64_t>(blocks, at::get_num_threads());
+  const at::Tensor points = pooled_empty({workers, largest.size}, at::kFloat);
+  std::atomic<std::int64_t> next{0};
+  at::parallel_for(0, workers, 1, [&](std::int64_t worker, std::int64_t /*end*/) {
     Workspace work;
-    work.points = at::empty({largest.bytes / kFloatBytes}, at::kFloat);
+    work.points = points[worker];
     if (sums_) work.planes = at::empty({strip_values}, at::kFloat);
-    for (std::int64_t block = begin; block < end; ++block) {
+    for (std::int64_t block = next++; block < blocks; block = next++) {
       const std::int64_t first = block * tiles / blocks;
       run_block(first, (block + 1) * tiles / blocks - first, work);
     }
@@ -428,6 +440,11 @@ at::Tensor image_conv(const at::Tensor& images, const VideoConvFilters& filters,
 
 std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out) {
   return VideoConvFilters::kPoints * kTileSpan * whole_lanes(in) * whole_lanes(out) * kFloatBytes;
+}
+
+std::int64_t video_conv_block_bytes(std::int64_t channels) {
+  // A block has the shape of the filters, with its rows in place of the input channels.
+  return at::get_num_threads() * video_conv_filter_bytes(kWinogradBlockRows, channels);
 }
 
 }  // namespace oasis::nn

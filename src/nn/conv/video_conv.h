@@ -12,7 +12,7 @@ class VideoConvFilters;
 /// The input of `video_conv`: consecutive frames, which need not be in one tensor.
 struct VideoFrames {
   /// Tensors `[B, C, frames, H, W]`, oldest first. They are read without a copy if they are
-  /// channels_last_3d and C is a multiple of 16.
+  /// channels_last_3d and C is a multiple of 16. Parts may be stored in bf16, except with `relu`.
   std::vector<at::Tensor> parts;
   std::int64_t context = 0;  ///< the number of leading frames that are read but get no output
   bool upsample = false;     ///< upsample the frames x2 (nearest neighbour) before convolving
@@ -68,5 +68,8 @@ at::Tensor image_conv(const at::Tensor& images, const VideoConvFilters& filters,
 /// Returns the size of the transformed filters for 3 temporal taps and whole groups of frames. It
 /// is at most eight times the size of the weight.
 std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out);
+
+/// Returns an upper bound of the size of all threads' blocks, for such a convolution.
+std::int64_t video_conv_block_bytes(std::int64_t channels);
 
 }  // namespace oasis::nn

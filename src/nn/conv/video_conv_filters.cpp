@@ -21,8 +21,7 @@ constexpr std::int64_t kFilterPixels = 9;
 const float* filter_transform() {
   static const auto matrix = [] {
     const at::Tensor units = at::eye(kFilterPixels, at::kDouble).view({kFilterPixels, 1, 3, 3});
-    const at::Tensor points =
-        winograd_filters(units, winograd_side(at::kFloat)).to(at::kFloat).contiguous();
+    const at::Tensor points = winograd_filters(units, kWinogradSide).to(at::kFloat).contiguous();
     std::array<float, VideoConvFilters::kPoints * kFilterPixels> values{};
     std::copy_n(points.const_data_ptr<float>(), values.size(), values.begin());
     return values;

@@ -6,8 +6,9 @@
 namespace oasis::nn {
 
 struct WeightedArray {
-  const float* values;
+  const void* values;
   float factor;
+  bool is_bf16 = false;  ///< otherwise, the values are float32
 };
 
 /// to[i] = the sum of factor * values[i] over the terms, in their order, for i < `count`, which is

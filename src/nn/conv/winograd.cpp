@@ -14,21 +14,13 @@
 namespace oasis::nn {
 namespace {
 
-// The interpolation points are 0, 1, -1 and infinity for m = 2. For m = 4 they are 0, ±sqrt(1/2),
-// ±sqrt(2) and infinity, which give less rounding error than the usual 0, ±1, ±2. For m = 6 they
-// are 0, ±1, ±2, ±1/2 and infinity.
+// The interpolation points for m = 4 are 0, ±sqrt(1/2), ±sqrt(2) and infinity, which give less
+// rounding error than the usual 0, ±1, ±2. For m = 6 they are 0, ±1, ±2, ±1/2 and infinity.
 
 constexpr float root_of_half = 0.70710678F;
 constexpr float root_of_two = 1.41421356F;
 
 /// Applies the input transform B^T d to a row or a column of pixels.
-template <typename V>
-[[gnu::always_inline]] inline void to_points(const V (&d)[4], V (&to)[4]) {
-  to[0] = d[0] - d[2];
-  to[1] = d[1] + d[2];
-  to[2] = d[2] - d[1];
-  to[3] = d[1] - d[3];
-}
 template <typename V>
 [[gnu::always_inline]] inline void to_points(const V (&d)[6], V (&to)[6]) {
   to[0] = d[0] - 2.5F * d[2] + d[4];
@@ -55,11 +47,6 @@ template <typename V>
 
 /// Applies the output transform A^T m to a row or a column of points.
 template <typename V>
-[[gnu::always_inline]] inline void from_points(const V (&m)[4], V (&to)[2]) {
-  to[0] = m[0] + m[1] + m[2];
-  to[1] = m[1] - m[2] - m[3];
-}
-template <typename V>
 [[gnu::always_inline]] inline void from_points(const V (&m)[6], V (&to)[4]) {
   const V even = m[1] + m[2], odd = root_of_half * (m[1] - m[2]);
   const V large_even = m[3] + m[4], large_odd = root_of_two * (m[3] - m[4]);
@@ -80,32 +67,6 @@ template <typename V>
   to[5] = odd[0] + 32.0F * odd[1] + 0.03125F * odd[2] + m[7];
 }
 
-/// Holds 2 * `lane_count` bf16 channels as floats. Two bf16 values share a 32-bit word, so they are
-/// unpacked into even and odd channels. Storing them restores the original order.
-struct LanePair {
-  Lanes even, odd;
-  [[gnu::always_inline]] friend LanePair operator+(const LanePair& a, const LanePair& b) {
-    return {a.even + b.even, a.odd + b.odd};
-  }
-  [[gnu::always_inline]] friend LanePair operator-(const LanePair& a, const LanePair& b) {
-    return {a.even - b.even, a.odd - b.odd};
-  }
-};
-using nn::load_lanes;
-using nn::store_lanes;
-using PairBits = LaneTypes<lane_count>::Bits;
-
-[[gnu::always_inline]] inline void load_lanes(LanePair& to, const std::uint16_t* from) {
-  const PairBits words = reinterpret_cast<const Unaligned<PairBits>*>(from)->value;
-  to.even = reinterpret_cast<Lanes>(words << 16);
-  to.odd = reinterpret_cast<Lanes>(words & 0xFFFF0000U);
-}
-[[gnu::always_inline]] inline void store_lanes(const LanePair& from, std::uint16_t* to) {
-  reinterpret_cast<Unaligned<PairBits>*>(to)->value =
-      ((reinterpret_cast<PairBits>(from.even) + 0x8000U) >> 16) |
-      ((reinterpret_cast<PairBits>(from.odd) + 0x8000U) & 0xFFFF0000U);
-}
-
 // Both transforms copy their descriptor structs and unroll their loops, so that the compiler keeps
 // strides and points in registers. A vector store may alias any memory that is reachable by
 // pointer, which would force reloads. They work on slabs of channels, whose intermediate results
@@ -115,18 +76,18 @@ constexpr std::int64_t kSlabChannels = 64;
 
 /// Transforms the `count` <= `kSlabChannels` channels from `first` on. Adjacent tiles share two
 /// columns of pixels, whose vertical transforms are kept in a ring.
-template <int side, typename V, typename T>
-OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, std::int64_t first,
-                            std::int64_t count, void* to) {
+template <int side, typename V>
+OASIS_CLONES void inputs_of(const float* const* pixels, const TileRow row, std::int64_t first,
+                            std::int64_t count, float* to) {
   constexpr int points = side + 2, width = width_of<V>;
   const std::int64_t columns = side * row.tiles + 2, stride = row.stride();
   V ring[kSlabChannels / width][8][points];
   for (std::int64_t tile = 0, column = 0; tile < row.tiles; ++tile) {
     for (; column < side * tile + points; ++column) {
-      const T *from[points], *next[points];
+      const float *from[points], *next[points];
       for (int y = 0; y < points; ++y) {
-        from[y] = static_cast<const T*>(pixels[y * columns + column]) + first;
-        next[y] = static_cast<const T*>(pixels[y * columns + std::min(column + side, columns - 1)]);
+        from[y] = pixels[y * columns + column] + first;
+        next[y] = pixels[y * columns + std::min(column + side, columns - 1)];
       }
       for (std::int64_t c = 0; c < count; c += width) {
         V d[points];
@@ -144,7 +105,7 @@ OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, std::i
 #pragma GCC unroll 8
         for (int x = 0; x < points; ++x) d[x] = ring[c / width][(side * tile + x) % 8][y];
         to_points(d, done);
-        T* point = static_cast<T*>(to) + tile * row.tile_stride() + y * points * stride + first + c;
+        float* point = to + tile * row.tile_stride() + y * points * stride + first + c;
 #pragma GCC unroll 8
         for (int x = 0; x < points; ++x, point += stride) {
           store_lanes(done[x], point);
@@ -155,7 +116,7 @@ OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, std::i
   }
 }
 
-template <int side, typename V, typename T, bool smooth>
+template <int side, typename V, bool smooth>
 OASIS_CLONES void outputs_of(const float* products, const TileRow row, std::int64_t first,
                              std::int64_t count, const PixelRows& target) {
   constexpr int points = side + 2, width = width_of<V>;
@@ -177,7 +138,8 @@ OASIS_CLONES void outputs_of(const float* products, const TileRow row, std::int6
       }
     }
     for (std::int64_t y = 0; y < to.rows; ++y) {
-      T* next = static_cast<T*>(to.out) + y * to.row_stride + side * (tile + 1) * to.column_stride;
+      float* next =
+          static_cast<float*>(to.out) + y * to.row_stride + side * (tile + 1) * to.column_stride;
       for (std::int64_t c = 0; c < count; c += width) {
         V m[points], done[side];
 #pragma GCC unroll 8
@@ -186,52 +148,45 @@ OASIS_CLONES void outputs_of(const float* products, const TileRow row, std::int6
 #pragma GCC unroll 6
         for (std::int64_t x = 0; x < side; ++x) {
           __builtin_prefetch(next + x * to.column_stride + first + c, /*write=*/1);
-          if (x < columns) to.finish<T, smooth>(done[x], y, side * tile + x, first + c);
+          if (x < columns) to.finish<float, smooth>(done[x], y, side * tile + x, first + c);
         }
       }
     }
   }
 }
 
-/// Whether a `Lanes` vector fits in one register. If not, the 6x6 float32 points would spill, so
-/// they are transformed in `HalfLanes`. This follows LibTorch's CPU capability, so
-/// ATEN_CPU_CAPABILITY=avx2 selects `HalfLanes`.
+template <typename V>
+auto input_transform(std::int64_t side) {
+  return side == 4 ? inputs_of<4, V> : inputs_of<6, V>;
+}
+
+template <typename V, bool smooth>
+auto output_transform(std::int64_t side) {
+  return side == 4 ? outputs_of<4, V, smooth> : outputs_of<6, V, smooth>;
+}
+
+}  // namespace
+
 bool has_wide_registers() {
   static const bool wide = at::get_cpu_capability() == "AVX512";
   return wide;
 }
 
-template <typename V>
-auto input_transform(std::int64_t side) {
-  if (side == 2) return inputs_of<2, LanePair, std::uint16_t>;
-  return side == 4 ? inputs_of<4, V, float> : inputs_of<6, V, float>;
-}
-
-template <typename V, bool smooth>
-auto output_transform(std::int64_t side, c10::ScalarType type) {
-  if (type != at::kFloat) return outputs_of<2, Lanes, std::uint16_t, smooth>;
-  if (side == 2) return outputs_of<2, Lanes, float, smooth>;
-  return side == 4 ? outputs_of<4, V, float, smooth> : outputs_of<6, V, float, smooth>;
-}
-
-}  // namespace
-
 at::Tensor winograd_filters(const at::Tensor& weight, std::int64_t side) {
   const double half = std::sqrt(0.5) / 1.5, two = std::sqrt(2.0) / 6;
   // Between the rows of G for 0 and infinity, each pair of points ±p has the rows c (1, ±p, p^2).
   using Pairs = std::vector<std::array<double, 3>>;
-  const std::array pairs{Pairs{{0.5, 0.5, 0.5}},
-                         Pairs{{-1 / 1.5, -half, -0.5 / 1.5}, {1 / 6.0, two, 2 / 6.0}},
+  const std::array pairs{Pairs{{-1 / 1.5, -half, -0.5 / 1.5}, {1 / 6.0, two, 2 / 6.0}},
                          Pairs{{-2 / 9.0, -2 / 9.0, -2 / 9.0},
                                {1 / 90.0, 2 / 90.0, 4 / 90.0},
                                {32 / 45.0, 16 / 45.0, 8 / 45.0}}};
   std::vector<double> g{1, 0, 0, 0, 0, 1};
-  for (const auto& [a, b, c] : pairs.at(side / 2 - 1)) g.insert(g.end() - 3, {a, b, c, a, -b, c});
+  for (const auto& [a, b, c] : pairs.at(side / 2 - 2)) g.insert(g.end() - 3, {a, b, c, a, -b, c});
   const at::Tensor rows = at::tensor(g, at::kDouble).view({side + 2, 3});
   return at::einsum("ai,bj,ocij->abco", {rows, rows, weight.to(at::kDouble)}).flatten(0, 1);
 }
 
-void winograd_inputs(const void* const* pixels, std::int64_t side, const TileRow& row, void* to) {
+void winograd_inputs(const float* const* pixels, std::int64_t side, const TileRow& row, float* to) {
   const auto transform =
       has_wide_registers() ? input_transform<Lanes>(side) : input_transform<HalfLanes>(side);
   for (std::int64_t first = 0; first < row.channels; first += kSlabChannels) {
@@ -240,11 +195,11 @@ void winograd_inputs(const void* const* pixels, std::int64_t side, const TileRow
 }
 
 void winograd_outputs(const float* products, std::int64_t side, const TileRow& row,
-                      const PixelRows& to, c10::ScalarType type) {
+                      const PixelRows& to) {
   const bool smooth = to.slope == nullptr;
   const auto wide = smooth ? output_transform<Lanes, true> : output_transform<Lanes, false>;
   const auto half = smooth ? output_transform<HalfLanes, true> : output_transform<HalfLanes, false>;
-  const auto transform = (has_wide_registers() ? wide : half)(side, type);
+  const auto transform = (has_wide_registers() ? wide : half)(side);
   for (std::int64_t first = 0; first < row.channels; first += kSlabChannels) {
     transform(products, row, first, std::min(kSlabChannels, row.channels - first), to);
   }

@@ -23,6 +23,10 @@ constexpr std::int64_t lane_count = 16;  ///< channel counts must be a multiple 
 using Lanes = LaneTypes<lane_count>::Floats;
 using HalfLanes = LaneTypes<lane_count / 2>::Floats;  ///< for steps that need many registers
 
+/// Whether a `Lanes` vector fits in one register. If not, code that needs many registers uses
+/// `HalfLanes`. This follows LibTorch's CPU capability, which ATEN_CPU_CAPABILITY=avx2 lowers.
+bool has_wide_registers();
+
 template <typename V>
 constexpr std::int64_t width_of = sizeof(V) / sizeof(float);
 
@@ -137,11 +141,9 @@ struct PixelRows {
 // filters are both transformed to (m + 2)^2 points. A tile of m x m output pixels then costs one
 // multiplication per point and channel pair. The names d, g, B, G and A follow the paper.
 
-/// Returns the usual output tile size m: 4 in float32, and 2 in bf16, because larger tiles amplify
-/// rounding errors.
-constexpr std::int64_t winograd_side(c10::ScalarType precision) {
-  return precision == c10::ScalarType::Float ? 4 : 2;
-}
+/// The output tile sizes m. The large one saves a fifth of the work, but has four times the
+/// rounding error.
+constexpr std::int64_t kWinogradSide = 4, kLargeWinogradSide = 6;
 
 /// Applies the filter transform G g G^T: weight `[O, C, 3, 3]` -> `[(m + 2)^2, C, O]`, float64.
 at::Tensor winograd_filters(const at::Tensor& weight, std::int64_t side);
@@ -162,31 +164,28 @@ struct TileRow {
   std::int64_t tile_stride() const { return slot > 0 ? (slots * slot) | lane_count : channels; }
 };
 
-/// The layout, in bytes, of one buffer that holds both the transformed inputs and the matmul
+/// The layout, in floats, of one buffer that holds both the transformed inputs and the matmul
 /// results of some tiles. The results start at offset 0. If the points are multiplied in ascending
 /// order, results overwrite only inputs that have been consumed and are still in the cache. This
 /// overlap halves the buffer.
 struct PointBuffer {
   std::int64_t inputs_offset;
-  std::int64_t bytes;  ///< the total size, which also suffices for fewer tiles
+  std::int64_t size;  ///< the total, which also suffices for fewer tiles
 
-  PointBuffer(const TileRow& read, const TileRow& made, c10::ScalarType precision) {
-    const std::int64_t points = (winograd_side(precision) + 2) * (winograd_side(precision) + 2);
-    const std::int64_t in = read.stride() * static_cast<std::int64_t>(c10::elementSize(precision));
-    const std::int64_t out = made.stride() * std::int64_t{sizeof(float)};
+  PointBuffer(const TileRow& read, const TileRow& made) {
+    constexpr std::int64_t points = (kWinogradSide + 2) * (kWinogradSide + 2);
+    const std::int64_t in = read.stride(), out = made.stride();
     inputs_offset = std::max(out, points * out - (points - 1) * in);
-    bytes = read.slot > 0 ? read.tiles * read.tile_stride() * 4 : inputs_offset + points * in;
+    size = read.slot > 0 ? read.tiles * read.tile_stride() : inputs_offset + points * in;
   }
 };
 
 /// Writes the input transform B^T d B at `(m + 2)^2` points to `to`. `pixels` holds m + 2 rows of m
-/// * tiles + 2 pointers, each to the channels of one pixel. Input and result are bf16 if
-/// `side` is 2, and otherwise float32.
-void winograd_inputs(const void* const* pixels, std::int64_t side, const TileRow& row, void* to);
+/// * tiles + 2 pointers, each to the channels of one pixel.
+void winograd_inputs(const float* const* pixels, std::int64_t side, const TileRow& row, float* to);
 
-/// Applies the output transform A^T `products` A and then `PixelRows::finish`. `type` is the dtype
-/// of `to.out`.
+/// Applies the output transform A^T `products` A and then `PixelRows::finish`. `to.out` is float32.
 void winograd_outputs(const float* products, std::int64_t side, const TileRow& row,
-                      const PixelRows& to, c10::ScalarType type);
+                      const PixelRows& to);
 
 }  // namespace oasis::nn

@@ -355,7 +355,7 @@ PlannedModel OasisRun::report_plan(const TrainConfig& config, c10::Device device
   if (device.is_cpu() && config.recompute == Recompute::automatic) {
     TrainConfig planned = config;
     planned.recompute = Recompute::off;
-    require_ram(config, world * plan_memory(start, planned, world).peak(),
+    require_ram(config, world * plan_memory(start, planned, world, device).peak(),
                 "use smaller crops, or set train.recompute=all");
   }
   return {count_parameters(start, config.parts, config.lora).trained + config.added_parameters()};

@@ -15,7 +15,7 @@ class AssumedPrecision : public test::FolderTest {
 
   int upscale(const std::string& assumed, const std::string& arguments) const {
     return shell("OASIS_ASSUME_CPU_BF16=" + assumed + " " +
-                 test::forked("oasis-infer --model oasis-student --device cpu --offline in.png ") +
+                 test::forked("oasis-infer --model oasis-tiny --device cpu --offline in.png ") +
                  arguments);
   }
 };

@@ -62,13 +62,13 @@ TEST(FramePool, ReturnsItsPagesAtItsEndButATensorMayOutliveIt) {
   EXPECT_FALSE(is_mapped(freed));
 }
 
-TEST(FramePool, ServesOnlyLargeFloatTensorsWhileItExists) {
+TEST(FramePool, ServesOnlyLargeTensorsWhileItExists) {
   const auto is_pooled = [](const at::Tensor& tensor) { return !tensor.storage().resizable(); };
   {
     const FramePool pool;
     EXPECT_TRUE(is_pooled(take_units(1)));
-    EXPECT_FALSE(is_pooled(pooled_empty({kPooledElements - 1}, at::kFloat)));
-    EXPECT_FALSE(is_pooled(pooled_empty({kPooledElements}, at::kDouble)));
+    EXPECT_TRUE(is_pooled(pooled_empty({kPooledElements + 1}, at::kBFloat16)));
+    EXPECT_FALSE(is_pooled(pooled_empty({kPooledElements - 1}, at::kBFloat16)));
   }
   EXPECT_FALSE(is_pooled(take_units(1)));
 }

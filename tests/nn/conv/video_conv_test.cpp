@@ -82,6 +82,15 @@ TEST_F(VideoConv, HandlesPartialTilesPanelsAndBlocks) {
   }
 }
 
+TEST_F(VideoConv, ReadsPartsThatAreStoredInBf16) {
+  const at::Tensor weight = torch::randn({16, 40, 3, 3, 3}), bias = torch::randn({16});
+  for (const std::int64_t group : {1, 4}) {
+    VideoFrames input{torch::randn({2, 40, 6, 5, 9}).split(2, 2), 2, false, group};
+    for (const std::size_t part : {0, 2}) input.parts[part] = input.parts[part].to(at::kBFloat16);
+    expect_close(video_conv(input, weight, bias), reference(input, weight, bias));
+  }
+}
+
 TEST_F(VideoConv, UpsamplesItsInput) {
   const at::Tensor weight = torch::randn({16, 32, 1, 3, 3}), bias = torch::randn({16});
   const VideoFrames input{{torch::randn({2, 32, 3, 5, 7})}, 0, true};

@@ -8,6 +8,7 @@
 #include "../small_run.h"
 #include "checkpoint/safetensors.h"
 #include "model/realesrgan/convert.h"
+#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "support/paths.h"
 #include "train/loop/training_loop.h"
@@ -46,6 +47,12 @@ class CompactTraining : public ::testing::Test {
 
   testing::Scratch scratch_;
 };
+
+TEST_F(CompactTraining, InBf16ConvolvesInFloat32UnlessTheCpuHasAmx) {
+  const TrainableCompact network({}, {12, 1}, /*seed=*/0, at::kCPU, at::kBFloat16);
+  EXPECT_EQ(network.trained().front().second.scalar_type(),
+            has_matrix_units() ? at::kBFloat16 : at::kFloat);
+}
 
 TEST_F(CompactTraining, ANewNetworkRepeatsPixels) {
   TrainableCompact model({}, {.channels = 6, .layers = 2}, 1, c10::kCPU, at::kFloat);

@@ -25,6 +25,7 @@ class WanDecoder final : public FrameDecoder {
     }
     return at::cat(frames, 2);
   }
+  void allow_bf16_caches() override { network_.allow_bf16_caches(); }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
 
  private:

@@ -19,6 +19,9 @@ class FrameDecoder {
   /// and 4n afterwards. However the latents are divided into calls, the frames are the same.
   virtual at::Tensor decode(const at::Tensor& latent, const at::Tensor& lq) = 0;
 
+  /// `WanVaeDecoder::allow_bf16_caches`, for inference in bf16.
+  virtual void allow_bf16_caches() {}
+
   /// What it remembers of a video; nothing at the start.
   model::CausalStream& past() { return past_; }
 
