@@ -16,7 +16,7 @@ sharpen:                       # unsharp mask applied to the HQ targets, if ther
   strength: 0.8                # 0 disables sharpening
   threshold: 8                 # minimum local contrast to sharpen, in 8-bit code values
 seed: 0
-precision: fp32                # bf16 is slower on most CPUs
+precision: fp32
 
 train: {steps: 12000, save_every: 500, keep_last: 2, validate_every: 2000, validation_frames: 5}
 batch: {global: 4, micro: 4}
