@@ -81,7 +81,8 @@ std::optional<int> first_rank(Comm& comm, bool yes) {
 
 }  // namespace
 
-CheckpointFolder::CheckpointFolder(const fs::path& output) : folder_(output / "checkpoints") {}
+CheckpointFolder::CheckpointFolder(const fs::path& output)
+    : folder_(output / "checkpoints"), room_maker_(folder_ / "no-room") {}
 
 fs::path CheckpointFolder::path_of(std::int64_t step) const {
   return folder_ / checkpoint_name(step);
@@ -108,7 +109,7 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
         "will be attempted as scheduled",
         state.step, problem);
   }
-  if (!failed) room_maker_.reset();
+  if (leads && !failed) room_maker_.reset();
   if (leads && !failed) prune(retention, state.step, state.step);
   comm.barrier();
   return !failed;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <fstream>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -121,7 +122,8 @@ std::string RoomMaker::write(const RoomNeed& need, Comm& comm,
                              const std::function<std::string(const WriteAttempt&)>& write) {
   // A second round makes up for a low estimate. More rounds could delete all checkpoints in vain,
   // as when another program takes each byte that becomes free.
-  for (int rounds_left = 2;;) {
+  constexpr int kRounds = 2;
+  for (int rounds = 0;;) {
     int number = 0;
     std::string problem = write([&](const std::function<void()>& work) {
       return failure_of([&] { run_keeping_errno(work, number); });
@@ -132,19 +134,32 @@ std::string RoomMaker::write(const RoomNeed& need, Comm& comm,
     fs::path disk = fs::absolute(need.target);
     while (!exists(disk, error) && disk.has_relative_path()) disk = disk.parent_path();
     bool made_room = false;
-    if (comm.rank() == 0 && !has_given_up_) {
+    if (comm.rank() == 0 && !has_given_up_ && !exists(marker_, error)) {
       if (delete_upscaled_clips(need, disk)) {
         made_room = true;
-      } else if (rounds_left-- > 0) {
-        made_room = delete_old_checkpoints(need, disk);
-      } else {
-        has_given_up_ = true;
-        log::warn("deleting checkpoints made no room for {}: check the disk and your quota",
-                  need.target.string());
+      } else if (rounds < kRounds && delete_old_checkpoints(need, disk)) {
+        made_room = true;
+        ++rounds;
+      } else if (rounds > 0) {
+        give_up(need);
       }
     }
     if (comm.all_gather(made_room ? 1 : 0).front() == 0) return problem;
   }
+}
+
+void RoomMaker::give_up(const RoomNeed& need) {
+  has_given_up_ = true;
+  // An empty file usually fits on a full disk. If not, only this process remembers.
+  if (!marker_.empty()) std::ofstream(marker_).close();
+  log::warn("deleting checkpoints made no room for {}: check the disk and your quota",
+            need.target.string());
+}
+
+void RoomMaker::reset() {
+  has_given_up_ = false;
+  std::error_code ignored;
+  if (exists(marker_, ignored)) fs::remove(marker_, ignored);
 }
 
 }  // namespace oasis::train

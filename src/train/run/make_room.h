@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "train/distributed/comm.h"
 
@@ -24,10 +25,13 @@ struct RoomNeed {
 /// Runs `work`, and returns its `failure_of`.
 using WriteAttempt = std::function<std::string(const std::function<void()>& work)>;
 
-/// Deletes a run's own files to make room for its writes. If a write fails despite all rounds of
-/// deleting, as under an expired quota, the object deletes nothing more until it is `reset`.
+/// Deletes a run's own files to make room for its writes. If a write fails although checkpoints
+/// were deleted for it, as under an expired quota, nothing more is deleted until `reset`.
 class RoomMaker {
  public:
+  /// `marker` names an empty file through which a restarted run learns of such a failure.
+  explicit RoomMaker(std::filesystem::path marker = {}) : marker_(std::move(marker)) {}
+
   /// Calls `write`, which does its work through `attempt`, and returns this rank's error message or
   /// an empty string. If any rank lacked disk space or quota, deletes the run's upscaled test
   /// clips, or else its oldest checkpoints if that frees enough, and calls `write` again. Returns
@@ -36,9 +40,12 @@ class RoomMaker {
                     const std::function<std::string(const WriteAttempt& attempt)>& write);
 
   /// Allows deleting again. Call this when a checkpoint has been saved.
-  void reset() { has_given_up_ = false; }
+  void reset();
 
  private:
+  void give_up(const RoomNeed& need);
+
+  std::filesystem::path marker_;
   bool has_given_up_ = false;  ///< known only to rank 0, which does the deleting
 };
 

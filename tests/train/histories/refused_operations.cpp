@@ -142,12 +142,22 @@ TEST_F(SmallDisk, AfterDeletingInVainNothingIsDeletedUntilASaveSucceeds) {
   EXPECT_FALSE(saves(7));
   EXPECT_THAT(said_, HasSubstr("deleting checkpoints made no room"));
   EXPECT_FALSE(saves(8));
+  checkpoints_ = CheckpointFolder(folder_);  // as after a restart
   EXPECT_FALSE(saves(9, /*size=*/1, /*is_last=*/true));
   EXPECT_THAT(checkpoints_.steps(), ElementsAre(3, 4, 5, 6));
   limit_to(5.5, EDQUOT);
   EXPECT_TRUE(saves(10));
   EXPECT_TRUE(saves(11));
   EXPECT_THAT(checkpoints_.steps(), ElementsAre(4, 5, 6, 10, 11));
+}
+
+TEST_F(SmallDisk, OneRoundOfDeletingInVainIsEnoughIfNoSecondIsPossible) {
+  for (std::int64_t step = 1; step <= 4; ++step) saves(step);
+  limit_to(0, EDQUOT);
+  EXPECT_FALSE(saves(5, /*size=*/2));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(3, 4));
+  EXPECT_FALSE(saves(6));
+  EXPECT_THAT(checkpoints_.steps(), ElementsAre(3, 4));
 }
 
 TEST_F(SmallDisk, ASaveThatNeededBothRoundsDoesNotStopLaterDeleting) {
