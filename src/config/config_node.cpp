@@ -427,6 +427,10 @@ void ConfigNode::fail(const std::string& key, const std::string& message) const 
   for (const std::string& part :
        is_nested ? std::vector{key.substr(0, dot), key.substr(dot + 1)} : std::vector{key}) {
     const YamlEntry* entry = value->mapping.find(part);
+    // A mapping's first line is about another key, so it is not quoted.
+    if (entry == nullptr && value->kind == YamlKind::mapping) {
+      YamlOrigin{value->origin.source, value->origin.line}.fail(message);
+    }
     if (entry == nullptr) break;
     value = entry->value.get();
   }

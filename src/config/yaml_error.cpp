@@ -66,6 +66,13 @@ std::string shown_part(std::string_view line, std::size_t column) {
   return excerpt(without_secrets(near), middle, kShownBytes);
 }
 
+/// Whether `line` may hold a URL with escapes, or continue one, so that its secrets would be
+/// missed.
+bool may_hide_url(std::string_view previous, std::string_view line) {
+  const auto has = [line](const char* text) { return line.find(text) != std::string_view::npos; };
+  return previous.ends_with('\\') || has(":\\/") || (has("://") && has("\\"));
+}
+
 /// Escapes invisible characters and invalid UTF-8, as in \t, \xa0 and \u200b. Quotation marks,
 /// backslashes and line ends stay as they are.
 std::string with_escapes(std::string_view text) {
@@ -85,8 +92,10 @@ void YamlOrigin::fail(const std::string& message) const {
   const std::string position = line > 0 ? fmt::format("{}:{}", *source, line) : *source;
   std::string text = without_secrets(fmt::format("{}: {}", position, message));
   if (line > 0 && document) {
-    const std::string shown =
-        shown_part(line_of(as_parsed(*document), line), static_cast<std::size_t>(column));
+    const std::string parsed = as_parsed(*document);
+    const std::string_view whole = line_of(parsed, line);
+    const bool is_safe = !may_hide_url(line > 1 ? line_of(parsed, line - 1) : "", whole);
+    const std::string shown = is_safe ? shown_part(whole, static_cast<std::size_t>(column)) : "";
     if (!shown.empty()) text += fmt::format(" (line {} reads \"{}\")", line, shown);
   }
   throw Error(ExitCode::usage, with_escapes(text));

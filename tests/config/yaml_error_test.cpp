@@ -88,5 +88,12 @@ TEST_F(YamlError, HidesThePasswordsAndQueriesOfUrls) {
             "{b: 'https://host/?QUERY', a: x}");
 }
 
+TEST_F(YamlError, DoesNotQuoteAUrlWithEscapesOrALineAboutAnotherKey) {
+  for (const char* text : {R"(a: "https:\/\/me:secret@host")", R"(a: "http://h/?b\u0026secret")",
+                           "a: \"https://host/?\\\n  token=secret\" x", "b: 1"}) {
+    EXPECT_EQ(error(text).find("reads"), std::string::npos) << error(text);
+  }
+}
+
 }  // namespace
 }  // namespace oasis::config
