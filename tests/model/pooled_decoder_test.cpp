@@ -68,6 +68,15 @@ void check_pooled_decoder() {
   EXPECT_GE(planned_narrow, narrow_peak);
   EXPECT_EQ(planned_narrow < planned, has_pool);
   EXPECT_EQ(narrow_peak < wide_peak * 9 / 10, has_pool);
+
+  if (!has_pool) return;  // The decoder then has no bf16 caches.
+  // With bf16 caches, frames that are too small for a pool also take one latent per step.
+  const ClipExtent small{9, 64, 64};
+  memory->peak = memory->held;
+  decoder->decode_streamed(latent.narrow(3, 0, 32).narrow(4, 0, 32), {});
+  const std::int64_t step = config->packed_step_bytes(small, 4, true);
+  EXPECT_GE(result_bytes(small) + step, memory->peak - before);
+  EXPECT_LT(step, config->step_bytes(small, 4) * 2 / 3);
 }
 
 TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) { check_pooled_decoder(); }

@@ -33,6 +33,11 @@ bool decodes_with_pool(std::int64_t width, std::int64_t output_pixels, std::int6
          width * output_pixels * element >= nn::FramePool::kMinBytes;
 }
 
+/// Whether `allow_bf16_caches` has an effect. To save memory, a step then always takes one latent.
+bool caches_in_bf16(c10::Device device, std::int64_t element) {
+  return device.is_cpu() && element == sizeof(float) && nn::onednn::multiplies(at::kFloat);
+}
+
 class WanDecoder final : public Decoder {
  public:
   WanDecoder(const WanVaeConfig& vae, const at::TensorOptions& weights)
@@ -46,7 +51,10 @@ class WanDecoder final : public Decoder {
     const at::Tensor& weight = parameters().front().second;
     if (!is_for_inference_ || !weight.is_cpu() ||
         !decodes_with_pool(width_, output_pixels, weight.element_size())) {
-      return network_.decode_streamed(latent, latents_per_step(width_, output_pixels));
+      const bool is_short =
+          has_bf16_caches_ && caches_in_bf16(weight.device(), weight.element_size());
+      return network_.decode_streamed(latent,
+                                      is_short ? 1 : latents_per_step(width_, output_pixels));
     }
     const nn::FramePool pool;
     return network_.decode_streamed(latent, 1);
@@ -54,12 +62,16 @@ class WanDecoder final : public Decoder {
   void pack_weights() override { is_for_inference_ = true; }
   void set_recompute(bool on) override { network_.set_recompute(on); }
   void use_temporal_winograd() override { network_.use_temporal_winograd(); }
-  void allow_bf16_caches() override { network_.allow_bf16_caches(); }
+  void allow_bf16_caches() override {
+    has_bf16_caches_ = true;
+    network_.allow_bf16_caches();
+  }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
 
  private:
   WanVaeDecoder network_;
   std::int64_t width_;
+  bool has_bf16_caches_ = false;
   bool is_for_inference_ = false;
 };
 
@@ -141,8 +153,11 @@ class WanDecoderConfig final : public DecoderConfig {
   std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element,
                                  bool bf16_caches) const override {
     const std::int64_t pixels = 16 * lq.height * lq.width;
-    if (!decodes_with_pool(vae_.dim, pixels, element)) return step_bytes(lq, element);
     const std::int64_t frame = vae_.dim * pixels * element, step = frames_per_latent * frame;
+    if (!decodes_with_pool(vae_.dim, pixels, element)) {
+      if (!bf16_caches || !caches_in_bf16(at::kCPU, element)) return step_bytes(lq, element);
+      return 25 * frame / 2 + 10 * step + nn::video_conv_filter_bytes(widest(), widest());
+    }
     const std::int64_t lanes = nn::whole_lanes(vae_.dim);
     const std::int64_t padded = lanes == vae_.dim ? 0 : 2 * step / vae_.dim * lanes;
     return 25 * frame / (bf16_caches ? 2 : 1) + 5 * step + padded +

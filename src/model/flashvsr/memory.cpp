@@ -55,8 +55,10 @@ std::int64_t transformer_bytes(const TileShape& tile) {
 std::int64_t decoder_bytes(const TileShape& tile) {
   const std::int64_t chunk = tile.frames() * kRgbFloats * tile.pixels;
   if (const auto& wan = tile.settings.decoder.wan_vae) {
-    return 2 * chunk +
-           wan->step_bytes({tile.frames(), 1, tile.pixels / 16}, tile.decoder_element());
+    const model::ClipExtent lq{tile.frames(), 1, tile.pixels / 16};
+    const bool bf16_caches = tile.decoder_element() != tile.element;
+    return 2 * chunk + (bf16_caches ? wan->packed_step_bytes(lq, kFloat, bf16_caches)
+                                    : wan->step_bytes(lq, tile.element));
   }
   const auto& widths = tile.settings.decoder.widths;
   // Count four frames of features at half resolution, and two feature maps of one frame at full

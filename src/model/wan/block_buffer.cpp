@@ -42,6 +42,7 @@ const WanDitBlock& BlockBuffer::read_for_running(std::size_t index, const WanDit
   read(index, /*check_values=*/false);
   block_.self_attn->attend = outline.self_attn->attend;
   block_.self_attn->observer = outline.self_attn->observer;
+  block_.after_attention = outline.after_attention;
   block_.head_patterns = outline.head_patterns;
   if (!std::ranges::is_sorted(block_.head_patterns)) {
     block_.self_attn->sort_heads(block_.head_patterns);

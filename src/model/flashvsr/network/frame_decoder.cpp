@@ -5,6 +5,7 @@
 
 #include "core/work_stage.h"
 #include "model/flashvsr/network/tc_decoder.h"
+#include "nn/conv/frame_pool.h"
 
 namespace oasis::flashvsr {
 namespace {
@@ -17,6 +18,7 @@ class WanDecoder final : public FrameDecoder {
 
   at::Tensor decode(const at::Tensor& latent, const at::Tensor&) override {
     const at::NoGradGuard no_grad;
+    const nn::FramePool pool;
     std::vector<at::Tensor> frames;
     WorkStage stage("decoding latent", latent.size(2));
     for (const auto& one : latent.split(1, 2)) {
