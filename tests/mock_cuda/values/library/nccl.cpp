@@ -20,7 +20,9 @@ constexpr std::size_t kTypeBytes[] = {1, 1, 4, 4, 8, 8, 2, 4, 8, 2};
 std::vector<char> exchange(const void* own, std::size_t bytes) {
   static int calls = 0;
   const auto world = static_cast<std::size_t>(mock::setting("WORLD_SIZE", 1));
-  const std::string stem = option("EXCHANGE", ".") + "/" + std::to_string(calls++) + ".";
+  // A rehearsal runs several jobs under one mock. The ranks of a job have the same parent.
+  const std::string job = option("EXCHANGE", ".") + "/" + std::to_string(getppid());
+  const std::string stem = job + "." + std::to_string(calls++) + ".";
   const std::string mine = stem + std::to_string(static_cast<int>(mock::setting("RANK", 0)));
   std::ofstream(mine + ".part", std::ios::binary)
       .write(static_cast<const char*>(own), std::streamsize(bytes));
