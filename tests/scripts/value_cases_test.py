@@ -126,7 +126,8 @@ class Limits(unittest.TestCase):
     def test_only_these_cases_have_wider_limits_on_a_real_gpu(self) -> None:
         wider = [case for case in compare.read_cases() if "real:" in case.limits]
         self.assertEqual([case.name for case in wider], [
-            "flashvsr-fp32", "flashvsr-t4", "flashvsr-tiles", "train-resume", "train-mini", "pretrain-decoder", "train-groups"])
+            "flashvsr-fp32", "flashvsr-t4", "flashvsr-tiles", "train-resume", "train-mini", "pretrain-decoder", "train-groups",
+            "train-dists"])
         for case in wider:
             def missed(real: bool, **measures: float) -> list[str]:
                 return case.missed_limits({key: Measure(value) for key, value in measures.items()}, real)
