@@ -19,10 +19,10 @@ Network = Callable[[torch.Tensor], torch.Tensor]
 
 
 def time_oasis_stage(options: argparse.Namespace, grid: Grid, stage: str, layers: int) -> float:
-    """Returns the seconds that oasis-bench measures for `stage`."""
+    """Returns the seconds that oasis-bench measures for `stage`, after a warm-up like the peer's."""
     frames, rows, columns = grid
     arguments: list[object] = ["model", "--model", "wan-1.3b", "--random", "--layers", layers]
-    arguments += ["--routed", "42/17/41", "--last-stage", stage, "--once"]
+    arguments += ["--routed", "42/17/41", "--last-stage", stage, "--repeat", 1]
     arguments += ["--frames", 4 * frames - 3, "--height", 4 * rows, "--width", 4 * columns]
     return time_oasis(options, arguments, "stages", stage)
 
