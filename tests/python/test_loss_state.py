@@ -150,7 +150,7 @@ def test_checkpointing_repeats_the_dropout_of_a_critic(reentrant: bool) -> None:
     train(losses=partial(losses, partial(Checkpointed, reentrant)))
     assert logged("grad_norm/gan") == logged("grad_norm/gan", "plain")
     found, expected = (read_safetensors(Path(run, "model/decoder.safetensors")) for run in ("run", "plain"))
-    torch.testing.assert_close(found, expected, rtol=0, atol=1e-5)  # Rounding gives 7e-8, and another dropout mask 2e-3.
+    torch.testing.assert_close(found, expected, rtol=0, atol=1e-5)  # Rounding gives 7e-8, another dropout mask 2e-3.
 
 
 def test_random_and_numpy_follow_the_seed_also_after_a_resume() -> None:
