@@ -1,4 +1,4 @@
-"""Identifies an operator's code, so that packed samples of two versions of it are not mixed."""
+"""Identifies a user's code, so that stored results of two versions of it are not mixed."""
 
 import contextlib
 import dis
@@ -7,8 +7,10 @@ import hashlib
 import inspect
 import json
 import os
+import secrets
 import tokenize
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from types import CodeType, FunctionType
 
 
@@ -58,3 +60,18 @@ def source_hash(function: Callable[..., object]) -> str:
         values |= _outer_variables(function) | {f"default {key}": value for key, value in defaults}
     constants = {name: value for name, value in values.items() if _is_constant(value)}
     return hashlib.sha256(json.dumps([source, constants], sort_keys=True).encode()).hexdigest()
+
+
+def file_hash(definition: Callable[..., object]) -> str:
+    """Hashes the file that defines a class, a function, or a callable object's class.
+
+    Without a file, as in a notebook, it returns a random value, which matches no stored hash.
+    """
+    while isinstance(definition, functools.partial):
+        definition = definition.func
+    if not inspect.isclass(definition):
+        definition = inspect.unwrap(definition) if inspect.isroutine(definition) else type(definition)
+    try:
+        return hashlib.sha256(Path(inspect.getfile(definition)).read_bytes()).hexdigest()
+    except (OSError, TypeError):
+        return secrets.token_hex(32)
