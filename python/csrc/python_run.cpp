@@ -46,10 +46,16 @@ class PythonTerm final : public train::ModuleTerm {
     for (const auto& [down, right] : in.shifts) shifts.insert(shifts.end(), {down, right});
     // An undefined tensor arrives as None.
     const std::vector tensors{in.video, in.hq, in.lq, in.latent, in.target_latent, in.lq_latent};
-    const c10::IValue value =
-        call_python("compute_loss", {index_, tensors, shifts, in.step, in.updates_model})[0];
-    if (value.isNone()) return {};
-    return {{.name = name_, .value = value.toTensor(), .auxiliary = of_critic_}};
+    const auto result =
+        call_python("compute_loss", {index_, tensors, shifts, in.step, in.updates_model});
+    if (result[0].isNone()) return {};
+    std::vector<train::LossValue> values;
+    // The parts of a loss are only logged, so it is enough that their sum has a gradient.
+    for (const auto& part : result[1].toGenericDict()) {
+      values.push_back({name_ + "_" + part.key().toStringRef(), part.value().toTensor(), 0});
+    }
+    values.push_back({.name = name_, .value = result[0].toTensor(), .auxiliary = of_critic_});
+    return values;
   }
 
   nn::NamedTensors trained() const override { return tensors("trained"); }

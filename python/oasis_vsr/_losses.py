@@ -47,7 +47,8 @@ class LossInputs:
     velocity: Callable[[Tensor, Tensor], Tensor]
 
 
-Loss = Callable[[LossInputs], Tensor]
+LossValue = Tensor | Mapping[str, Tensor]
+Loss = Callable[[LossInputs], LossValue]
 
 
 class Critic(nn.Module, abc.ABC):
@@ -55,15 +56,15 @@ class Critic(nn.Module, abc.ABC):
 
     Its modules keep the modes that you give them, so a backbone in `eval()` stays so. The trainer optimizes the
     parameters that require gradients at the start, and saves them and the buffers in its checkpoints. You can freeze
-    some of them later, in `critic_loss` or `on_step`. Both methods return a scalar tensor.
+    some of them later, in `critic_loss` or `on_step`. Both methods return a scalar tensor, or a dict of them.
     """
 
     @abc.abstractmethod
-    def model_loss(self, inputs: LossInputs) -> Tensor:
+    def model_loss(self, inputs: LossInputs) -> LossValue:
         """The loss that trains the model. Its gradient never reaches this module's parameters."""
 
     @abc.abstractmethod
-    def critic_loss(self, inputs: LossInputs) -> Tensor:
+    def critic_loss(self, inputs: LossInputs) -> LossValue:
         """The loss that trains this module. It gets detached inputs, after the model's backward pass."""
 
 
@@ -76,7 +77,7 @@ def images(clip: Tensor) -> Tensor:
 
 
 class Term(NamedTuple):
-    """One logged loss value."""
+    """One function that returns a loss value. A critic has two."""
 
     name: str
     function: Loss
@@ -91,11 +92,17 @@ def seed_generators() -> None:
         numpy.random.seed(random.getrandbits(32))
 
 
-def _call(term: Term, inputs: LossInputs) -> Tensor:
+def _call(term: Term, inputs: LossInputs) -> tuple[Tensor, dict[str, Tensor]]:
+    """Returns the value of a term and, if it gives a dict, the detached parts of that sum."""
     value = term.function(inputs)
-    if not isinstance(value, Tensor):
-        raise TypeError(f"loss '{term.name}' must return a scalar tensor, not {type(value).__name__}")
-    return value
+    if isinstance(value, Tensor):
+        return value, {}
+    if not isinstance(value, Mapping):
+        raise TypeError(f"loss '{term.name}' must return a scalar tensor or a dict of them, not {type(value).__name__}")
+    for key, part in value.items():
+        if not isinstance(part, Tensor):
+            raise TypeError(f"'{key}' of loss '{term.name}' must be a scalar tensor, not {type(part).__name__}")
+    return sum(value.values(), torch.zeros(())), {str(key): part.detach() for key, part in value.items()}
 
 
 def _detached(inputs: LossInputs) -> LossInputs:
@@ -283,8 +290,8 @@ class Losses:
             "target_latent": total("needs_target_latent"),
         }
 
-    def compute(self, term: Term, inputs: LossInputs) -> Tensor | None:
-        """Returns the value of one term, or None if this step skips it."""
+    def compute(self, term: Term, inputs: LossInputs) -> tuple[Tensor | None, dict[str, Tensor]]:
+        """Returns the value of one term, or None if this step skips it, and the parts of that value to log."""
         if term is self.terms[0]:
             seed_generators()
             self._paused += [parameter for parameter in self._trained.values() if parameter.requires_grad]
@@ -293,7 +300,7 @@ class Losses:
             self.resume_critics()
             return _call(term, _detached(inputs))
         if term.skips_critic_steps and not inputs.updates_model:
-            return None
+            return None, {}
         value = _call(term, inputs)
         self._pause_critics()  # again, since the loss may freeze and unfreeze a critic itself
         return value

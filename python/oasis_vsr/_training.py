@@ -104,8 +104,13 @@ def _loss_tensors(term: int, kind: str) -> dict[str, Tensor]:
     return _RUN.losses.tensors(_RUN.losses.terms[term], kind)
 
 
-@callback("compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model) -> Tensor?")
-def _compute_loss(term: int, tensors: list[Tensor], shifts: list[int], step: int, updates_model: bool) -> Tensor | None:
+@callback(
+    "compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model) "
+    "-> (Tensor?, Dict(str, Tensor))"
+)
+def _compute_loss(
+    term: int, tensors: list[Tensor], shifts: list[int], step: int, updates_model: bool
+) -> tuple[Tensor | None, dict[str, Tensor]]:
     video, hq, lq, latent, target_latent, lq_latent = tensors
     pairs = list(zip(shifts[::2], shifts[1::2], strict=True))
     velocity = torch.ops.oasis.velocity

@@ -140,6 +140,20 @@ class Balanced(nn.Module):
         return error / self.mean.clone()
 
 
+class InParts(ov.Critic):
+    """Returns dicts, with a part that has no gradient."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.gan = Gan()
+
+    def model_loss(self, inputs: ov.LossInputs) -> dict[str, Tensor]:
+        return {"fooling": self.gan.model_loss(inputs), "l1": F.l1_loss(inputs.video, inputs.hq), "one": torch.ones(())}
+
+    def critic_loss(self, inputs: ov.LossInputs) -> dict[str, Tensor]:
+        return {"real": F.softplus(-self.gan(inputs.hq)).mean(), "fake": F.softplus(self.gan(inputs.video)).mean()}
+
+
 def late(inputs: ov.LossInputs) -> Tensor:
     return F.mse_loss(inputs.video, inputs.hq) if inputs.step > 0 else torch.tensor(0.0)
 
@@ -185,6 +199,7 @@ HABITS: dict[str, Callable[[], dict[str, Any]]] = {
     "unused_parameter": with_unused_parameter,
     "autocast": lambda: {"gan": Autocast()},
     "critic_that_freezes_itself": lambda: {"gan": Toggling()},
+    "dict_of_losses": lambda: {"gan": InParts()},
     "running_mean": lambda: {"balanced": Balanced()},
     "warm_up": lambda: {"late": late},
     "warm_up_of_critic": lambda: {"gan": LateGan()},

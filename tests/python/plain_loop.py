@@ -21,6 +21,10 @@ def modules_of(losses: Mapping[str, Any]) -> nn.ModuleDict:
     return nn.ModuleDict({name: loss for name, loss in losses.items() if isinstance(loss, nn.Module)})
 
 
+def summed(value: Any) -> Any:
+    return sum(value.values()) if isinstance(value, Mapping) else value
+
+
 def train_plainly(start: Path, losses: Mapping[str, Any], batches: list[list[Sample]], ranks: int) -> dict[str, Tensor]:
     """Trains the projector, the DiT and the critics, with a pixel loss besides `losses`, and returns all tensors.
 
@@ -48,12 +52,13 @@ def train_plainly(start: Path, losses: Mapping[str, Any], batches: list[list[Sam
         video = network.decode(latent, lq)
         inputs = ov.LossInputs(video, hq, lq, latent, None, lq_latent, [], step, True, velocity)  # type: ignore[arg-type]
         modules.requires_grad_(False)
-        total = F.mse_loss(video, hq) + sum(getattr(loss, "model_loss", loss)(inputs) for loss in losses.values())
+        values = [summed(getattr(loss, "model_loss", loss)(inputs)) for loss in losses.values()]
+        total = F.mse_loss(video, hq) + sum(values)
         torch.autograd.backward(fraction * total)
         for parameter in of_critics:
             parameter.requires_grad_(True)
         for critic in critics:
-            if (value := critic.critic_loss(dataclasses.replace(inputs, video=video.detach()))).requires_grad:
+            if (value := summed(critic.critic_loss(dataclasses.replace(inputs, video=video.detach())))).requires_grad:
                 torch.autograd.backward(fraction * value)
 
     def swap_buffers(values: list[Tensor]) -> list[Tensor]:

@@ -68,6 +68,19 @@ def test_a_python_l1_gives_the_bits_of_the_built_in_one(loss: Any, precision: st
     assert logged("loss/own") == logged("loss/pixel", "stock")
 
 
+def test_the_parts_of_a_dict_are_summed_and_logged_separately() -> None:
+    def parts(inputs: ov.LossInputs) -> dict[str, Tensor]:
+        return {"l1": l1(inputs), "constant": torch.tensor(3.0)}
+
+    train("loss.pixel=l1", "output=stock")
+    train("loss.pixel=off", losses=lambda _: {"own": parts})
+    assert weights() == weights("stock")
+    assert logged("loss/own_l1") == logged("loss/pixel", "stock")
+    assert logged("loss/own_constant") == {1: 3, 2: 3}
+    total = {step: value + 3 for step, value in logged("loss", "stock").items()}
+    assert logged("loss") == logged("loss/own") == pytest.approx(total)
+
+
 def test_a_loss_gets_its_own_inputs_and_can_train_through_the_velocity() -> None:
     seen: list[ov.LossInputs] = []
 
@@ -251,7 +264,10 @@ def test_a_setting_that_the_first_update_has_not_read_is_an_error() -> None:
         ({"own": l1}, TypeError, "losses must be a function"),
         (lambda _: [l1], TypeError, "losses must return a dict"),
         (lambda _: {"own": 1}, TypeError, "loss 'own' must be a function"),
-        (lambda _: {"own": lambda inputs: 0.5}, TypeError, "loss 'own' must return a scalar tensor, not float"),
+        (lambda _: {"own": lambda inputs: 0.5}, TypeError, "loss 'own' must return a scalar tensor .* not float"),
+        (lambda _: {"own": lambda inputs: {"a": 0.5}}, TypeError, "'a' of loss 'own' must be a scalar tensor"),
+        (lambda _: {"own": lambda inputs: {"a": inputs.video}}, ValueError, "'own_a' is not a scalar"),
+        (lambda _: {"own": lambda inputs: {"a": l1(inputs).detach()}}, ValueError, "'own' .* has no gradient"),
         (lambda _: {"own": lambda inputs: inputs.video}, ValueError, "'own' is not a scalar"),
         (lambda settings: settings["absent"], KeyError, r"has no custom\.absent"),
     ],
