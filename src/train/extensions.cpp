@@ -2,7 +2,6 @@
 
 #include <ATen/Context.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <set>
 #include <string>
@@ -15,46 +14,6 @@
 #include "oasis/core/log.h"
 
 namespace oasis::train {
-
-namespace {
-
-bool is_sample_clip(const at::Tensor& clip) {
-  return clip.defined() && clip.dim() == 4 && clip.size(0) == 3 && clip.numel() > 0 &&
-         clip.is_cpu() && clip.scalar_type() == at::kFloat;
-}
-
-std::string describe_sample_clip(const at::Tensor& clip) {
-  if (!clip.defined()) return "undefined";
-  return fmt::format("{} [{}]", clip.toString(), fmt::join(clip.sizes(), ", "));
-}
-
-class CheckedSource : public data::SampleSource {
- public:
-  CheckedSource(std::shared_ptr<const data::SampleSource> source, std::int64_t scale)
-      : source_(std::move(source)), scale_(scale) {}
-
-  data::TrainingSample sample(std::uint64_t uid) const override {
-    data::TrainingSample pair = source_->sample(uid);
-    pair.uid = uid;
-    const at::Tensor &hq = pair.hq, &lq = pair.lq;
-    if (is_sample_clip(hq) && is_sample_clip(lq) && hq.size(1) == lq.size(1) &&
-        hq.size(2) == scale_ * lq.size(2) && hq.size(3) == scale_ * lq.size(3)) {
-      return pair;
-    }
-    throw Error(
-        fmt::format("sample {}: expected float32 CPU tensors hq [3, T, H, W] and lq "
-                    "[3, T, H/{}, W/{}], but hq is {} and lq is {}",
-                    uid, scale_, scale_, describe_sample_clip(hq), describe_sample_clip(lq)));
-  }
-
-  std::size_t epoch_size() const override { return source_->epoch_size(); }
-
- private:
-  std::shared_ptr<const data::SampleSource> source_;
-  std::int64_t scale_;
-};
-
-}  // namespace
 
 Supplied supplied_by(const Extensions& extensions) {
   return {extensions.model != nullptr, extensions.losses != nullptr, extensions.samples != nullptr,
@@ -108,14 +67,6 @@ LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& co
     if (!term) throw Error(ExitCode::usage, "Extensions::losses returned a null term");
   }
   return terms;
-}
-
-std::shared_ptr<const data::SampleSource> checked_source(
-    std::shared_ptr<const data::SampleSource> source, std::int64_t scale) {
-  if (source->epoch_size() == 0) {
-    throw Error(ExitCode::usage, "Extensions::samples is empty: its epoch_size() is 0");
-  }
-  return std::make_shared<CheckedSource>(std::move(source), scale);
 }
 
 nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device device) {

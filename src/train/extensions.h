@@ -7,7 +7,7 @@
 #include "oasis/train/trainer.h"
 #include "train/train_config.h"
 
-// Builds and validates the model, losses and samples that a user's program adds to a training run.
+// Builds and validates the model and losses that a user's program adds to a training run.
 
 namespace oasis::train {
 
@@ -26,11 +26,6 @@ checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
 /// Seeds the default generator and calls `extensions.losses`. Returns no terms if that is not set.
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device);
-
-/// Returns a wrapper of `source` that sets each sample's `uid`, and throws if a sample has the
-/// wrong shape or dtype. Throws `oasis::Error` (usage) if the source is empty.
-std::shared_ptr<const data::SampleSource> checked_source(
-    std::shared_ptr<const data::SampleSource> source, std::int64_t scale = 4);
 
 /// Returns `parameters` unchanged. Throws `oasis::Error` (usage) if a name or tensor occurs twice,
 /// or if a tensor is not a leaf on `device` that requires a gradient.

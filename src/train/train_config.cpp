@@ -14,6 +14,7 @@
 #include "core/memory.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "train/config/sections.h"
 #include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
@@ -207,10 +208,21 @@ StartModel find_files(const ConfigNode& root, const fs::path& file, TrainConfig&
   return start;
 }
 
+void warn_of_keys_for_videos(const ConfigNode& node, const DataConfig& data) {
+  if (!node.text("train", "").empty()) {
+    log::warn("data.train is ignored: this program has its own samples");
+  }
+  if (!data.intervals.empty() || data.reverse) {
+    log::warn("data.intervals and data.reverse are ignored: this program has its own samples");
+  }
+}
+
 TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Supplied& supplied,
                       Missing& missing, bool reads_custom) {
   TrainConfig config = read_keys(root, supplied);
   const StartModel start = find_files(root, file, config, missing);
+  // A process may read its configuration several times, but `custom:` only once.
+  if (reads_custom && supplied.samples) warn_of_keys_for_videos(root.section("data"), config.data);
   if (reads_custom) config.needs = configure_extensions(root, supplied, config.seed);
   if (config.needs_encoder() && fs::exists(config.start) && !has_wan_encoder(config.start)) {
     missing.push_back(!start.known
@@ -270,7 +282,6 @@ std::vector<std::string> weights_to_download(const fs::path& name,
 fs::path wan_start_to_convert(const fs::path& name, const std::vector<std::string>& overrides,
                               const Supplied& supplied) {
   Missing missing;
-  if (supplied.samples) return {};
   const fs::path file = find_config(name);
   read_config(ConfigNode::load(file, overrides), file, supplied, missing);
   const bool only_start = missing.size() == 1 && missing.front().entry == kWanEntries &&

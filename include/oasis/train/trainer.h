@@ -68,7 +68,9 @@ struct Extensions {
   /// Creates loss terms to add to the built-in losses. The configuration may then turn all built-in
   /// losses off.
   std::function<LossTerms(c10::Device)> losses = {};
-  /// Supplies the training samples, in place of the configuration's `data.train`.
+  /// Supplies the training samples, in place of the configuration's `data.train`. If a sample
+  /// has no `lq`, the configuration's `degradation` makes it from `hq`. A wrong shape or range is
+  /// an error that names the sample's `origin`.
   std::shared_ptr<const data::SampleSource> samples = {};
   /// Called on every rank after each optimizer step and its validation, without gradients. A dry
   /// run never calls it.
@@ -78,8 +80,8 @@ struct Extensions {
   /// not keep a reference to its argument.
   ///
   /// Each training process calls it once, before using the other extensions; so does
-  /// `oasis-train --plan`. Resuming a finished run of a custom model may call it again, with the
-  /// checkpoint's settings.
+  /// `oasis-train --plan`, and with `samples` also `--preview` and `--degrade-to`. Resuming a
+  /// finished run of a custom model may call it again, with the checkpoint's settings.
   std::function<ExtensionNeeds(const CustomSettings&)> configure = {};
 };
 

@@ -15,6 +15,7 @@
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/media/own_samples.h"
 #include "train/media/training_samples.h"
 
 namespace oasis::cli {
@@ -152,19 +153,24 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   return static_cast<int>(index.problems.empty() ? ExitCode::done : ExitCode::batch_partly_failed);
 }
 
-int preview_data(const train::TrainConfig& config, int samples) {
+int preview_data(const train::TrainConfig& config, int samples,
+                 const std::shared_ptr<const data::SampleSource>& own) {
   const auto path = config.output / "preview.png";
-  train::write_contact_sheet(path, *train::make_source(config), samples);
+  const auto source = own ? train::own_samples(own, config) : train::make_source(config);
+  std::filesystem::create_directories(config.output);
+  train::write_contact_sheet(path, *source, samples);
   log::info("{}", path.string());
   return 0;
 }
 
-int pack_data(const train::TrainConfig& config, const PackOptions& options) {
+int pack_data(const train::TrainConfig& config, const PackOptions& options,
+              const std::shared_ptr<const data::SampleSource>& own) {
   if (options.whole) return train::write_whole_clips(options.folder, config, options.clips);
   train::Teacher teacher;
   if (!config.teacher.empty())
     teacher = distill::open_teacher(config.teacher, parse_device(""), config.scale);
-  train::write_packed(options.folder, config, options.samples, teacher);
+  train::write_packed(options.folder, config, options.samples, teacher,
+                      own ? train::own_samples(own, config) : nullptr);
   return 0;
 }
 

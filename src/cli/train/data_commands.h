@@ -2,8 +2,10 @@
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
+#include <memory>
 
 #include "cli/common_options.h"
+#include "oasis/data/sample_source.h"
 #include "train/media/whole_clips.h"
 #include "train/train_config.h"
 
@@ -25,9 +27,12 @@ void add_pack_options(CLI::App& app, PackOptions& options);
 /// Lists on standard output what of the training set cannot be used, and why.
 int check_data(const train::TrainConfig& config, const JsonOutput& output);
 
-/// Writes `preview.png` into the configuration's output folder.
-int preview_data(const train::TrainConfig& config, int samples);
+/// Writes `preview.png` into the configuration's output folder. `own` is `Extensions::samples`.
+int preview_data(const train::TrainConfig& config, int samples,
+                 const std::shared_ptr<const data::SampleSource>& own = nullptr);
 
-int pack_data(const train::TrainConfig& config, const PackOptions& options);
+/// `own` is `Extensions::samples`, which `PackOptions::whole` does not use.
+int pack_data(const train::TrainConfig& config, const PackOptions& options,
+              const std::shared_ptr<const data::SampleSource>& own = nullptr);
 
 }  // namespace oasis::cli

@@ -8,7 +8,6 @@
 #include "catalogue/usual_paths.h"
 #include "config/read_value.h"
 #include "data/sample_source.h"
-#include "oasis/core/log.h"
 #include "train/config/sections.h"
 
 namespace oasis::train {
@@ -47,11 +46,6 @@ void find_data(const ConfigNode& node, bool has_samples, DataConfig& data, Missi
                  node.has("train") ? "data.train: videos, a list of them, or packed samples"
                                    : "the training videos; or pass --set data.train=FOLDER",
                  missing);
-  } else if (!node.text("train", "").empty()) {
-    log::warn("data.train is ignored: this program has its own samples");
-  }
-  if (has_samples && (!data.intervals.empty() || data.reverse)) {
-    log::warn("data.intervals and data.reverse are ignored: this program has its own samples");
   }
   if (node.has("validation")) {
     data.validation = existing(data.validation, "data.validation: held-out videos", missing);

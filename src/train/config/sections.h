@@ -57,8 +57,8 @@ std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root);
 ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied,
                                     std::uint64_t seed);
 
-/// Calls `configure` with the `custom:` section that a trained model has stored. Keys that the
-/// callback does not read are allowed here, since some matter only for training.
+/// Calls `configure` with the `custom:` section outside of training, as for a trained model. Keys
+/// that the callback does not read are allowed here, since some matter only for training.
 void configure_inference(const config::ConfigNode& root,
                          const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
 

@@ -40,7 +40,14 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
   const auto positions = static_cast<std::uint32_t>(config.loss.shift + 1);
   MicroBatch batch;
   std::vector<at::Tensor> lq, hq;
+  const data::TrainingSample& first = samples.front();
   for (const data::TrainingSample& sample : samples) {
+    if (sample.hq.sizes() != first.hq.sizes()) {
+      throw Error(ExitCode::usage,
+                  fmt::format("{} and {} differ in size or length, and so cannot share a "
+                              "micro-batch: crop them alike, or set batch.micro to 1",
+                              first.origin, sample.origin));
+    }
     lq.push_back(upload(is_drawn_clean(config, sample.uid) ? clean_lq(sample) : sample.lq));
     hq.push_back(upload(sample.hq));
     batch.lpips_draws.push_back(draw(config, sample.uid, kLpipsDraws));
@@ -51,7 +58,7 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
   }
   batch.lq = at::stack(lq);
   batch.hq = at::stack(hq);
-  const PhiloxCounter seed = draw(config, samples.front().uid, kSeedDraws);
+  const PhiloxCounter seed = draw(config, first.uid, kSeedDraws);
   batch.seed = std::uint64_t{seed[1]} << 32 | seed[0];
   return batch;
 }

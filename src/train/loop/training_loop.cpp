@@ -106,8 +106,8 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
   state_.reading = static_cast<int>(config_.data.reading);
   state_.held_out = config_.data.held_out;
   state_.degradation = {config_.degradation, config_.degradation_hash};
-  // Packed samples and a program's own samples were degraded elsewhere.
-  if (!config_.data.packed && !extensions.samples) {
+  // Packed samples were degraded elsewhere, and a program's own samples may need no degradation.
+  if (!config_.data.packed && (!extensions.samples || config_.settings.contains("degradation"))) {
     state_.degradation_settings = config_.degradation_settings;
   }
 }

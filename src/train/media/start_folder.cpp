@@ -25,7 +25,7 @@
 #include "routing/media/pictures.h"
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
-#include "train/extensions.h"
+#include "train/media/own_samples.h"
 #include "train/media/training_samples.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
@@ -131,10 +131,11 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
   return map;
 }
 
-/// Whether a run without a checkpoint routes on samples that a user's operator degrades. That code
-/// may have changed since an earlier attempt saved its head map.
+/// Whether a run without a checkpoint routes on samples that a user's code makes or degrades. That
+/// code may have changed since an earlier attempt saved its head map.
 bool routes_through_user_code(const TrainConfig& config) {
   if (!CheckpointFolder(config.output).steps().empty()) return false;
+  if (config.supplied.samples) return true;
   const auto pipeline = make_pipeline(config);
   return pipeline && has_registered_operator(pipeline->options()) && !index_with_videos(config);
 }
@@ -193,7 +194,7 @@ std::string prepare_head_map(const TrainConfig& config,
 std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn) {
-  return extensions.samples ? checked_source(extensions.samples, config.scale)
+  return extensions.samples ? own_samples(extensions.samples, config)
                             : make_source_and_size_loader(config, warn);
 }
 

@@ -1,5 +1,6 @@
 #include "train/media/training_samples.h"
 
+#include <ATen/Functions.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -213,6 +214,24 @@ data::PackSettings operator_settings(const std::filesystem::path& folder,
   return settings;
 }
 
+/// The settings of a pack of a program's own samples. The files and code behind them are unknown,
+/// so the first sample's pixels stand for those.
+data::PackSettings own_sample_settings(const std::filesystem::path& folder,
+                                       const TrainConfig& config,
+                                       const data::SampleSource& source) {
+  const data::TrainingSample first = source.sample(0);
+  const at::Tensor values = at::cat({first.hq.flatten(), first.lq.flatten()});
+  const std::string bytes(static_cast<const char*>(values.const_data_ptr()), values.nbytes());
+  data::PackSettings settings = {{"seed", fmt::format("{}", config.seed)},
+                                 {"stage", fmt::format("{}", config.stage)},
+                                 {"samples per epoch", fmt::format("{}", source.epoch_size())},
+                                 {"first sample", fmt::format("{:08x}", crc32c(bytes))}};
+  if (!config.settings.contains("degradation")) return settings;
+  settings["degradation"] = describe_degradation(config.degradation);
+  settings.merge(operator_settings(folder, config));
+  return settings;
+}
+
 std::shared_ptr<const data::SampleSource> as_learnt(
     std::shared_ptr<const data::SampleSource> source, const TrainConfig& config) {
   if (!config.sharpen || !config.teacher.empty()) return source;
@@ -421,13 +440,18 @@ void write_contact_sheet(const std::filesystem::path& path, const data::SampleSo
     row.push_back(text_panel(sample, hq.rows));
     cv::hconcat(row, rows[i]);
   }
+  // A program's own samples may differ in size.
+  const int width = std::ranges::max(rows, {}, &cv::Mat::cols).cols;
+  for (cv::Mat& row : rows) {
+    cv::copyMakeBorder(row, row, 0, 0, 0, width - row.cols, cv::BORDER_REPLICATE);
+  }
   cv::Mat sheet;
   cv::vconcat(rows, sheet);
   media::write_png(path, sheet);
 }
 
 void write_packed(const std::filesystem::path& folder, const TrainConfig& asked, std::int64_t count,
-                  const Teacher& teacher) {
+                  const Teacher& teacher, const std::shared_ptr<const data::SampleSource>& own) {
   constexpr std::int64_t per_shard = 64;
   TrainConfig config = asked;
   config.teacher.clear();  // of what the samples are made from
@@ -452,6 +476,24 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
               folder.string(), count);
     return;
   }
+  // Complete shards after a missing one are left alone: the last may hold more than `count`.
+  const auto add_missing_shards = [&](const std::shared_ptr<const data::SampleSource>& source) {
+    do {
+      const std::int64_t end = next_shard(first, /*complete=*/true);
+      for_each_sample(source, first, end, config.data.threads, "packing",
+                      [&](data::TrainingSample sample) {
+                        if (taught) sample.hq = teacher.enlarge(sample.lq);
+                        writer.add(sample, sample.uid);
+                      });
+      first = next_shard(end, /*complete=*/false);
+    } while (first < count);
+    writer.finish();
+  };
+  if (own) {
+    data::require_same_settings(folder, own_sample_settings(folder, config, *own));
+    add_missing_shards(own);
+    return;
+  }
   if (data::recorded_setting(folder, data::kLayoutSetting) == "")
     keep_released_layout(config, folder);
   const auto reading = data::recorded_setting(folder, data::kReadingSetting);
@@ -469,17 +511,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   data::require_same_settings(folder, settings);
   if (unrecorded) teacher.settings.accepts("", "pack into another folder");
   record_sources(folder, config, count, /*adds=*/first < count);
-  // Complete shards after a missing one are left alone: the last may hold more than `count`.
-  do {
-    const std::int64_t end = next_shard(first, /*complete=*/true);
-    for_each_sample(source, first, end, config.data.threads, "packing",
-                    [&](data::TrainingSample sample) {
-                      if (taught) sample.hq = teacher.enlarge(sample.lq);
-                      writer.add(sample, sample.uid);
-                    });
-    first = next_shard(end, /*complete=*/false);
-  } while (first < count);
-  writer.finish();
+  add_missing_shards(source);
 }
 
 }  // namespace oasis::train

@@ -87,8 +87,10 @@ void write_contact_sheet(const std::filesystem::path& path, const data::SampleSo
 /// Writes samples 0 .. count - 1 of a configuration as shards; those that are there already are
 /// kept. HQ frames as they are, or, where the configuration names a teacher, what `teacher` makes
 /// of the LQ ones. `oasis::Error` (usage) if the folder's samples were made otherwise
-/// (`data::require_same_settings`).
+/// (`data::require_same_settings`). The samples come from `own` if that is given, and otherwise
+/// from `data.train`.
 void write_packed(const std::filesystem::path& folder, const TrainConfig& config,
-                  std::int64_t count, const Teacher& teacher = {});
+                  std::int64_t count, const Teacher& teacher = {},
+                  const std::shared_ptr<const data::SampleSource>& own = nullptr);
 
 }  // namespace oasis::train

@@ -198,7 +198,18 @@ TEST_F(ExtensionsTest, MistakesAreNamed) {
 
   Extensions extensions = everything();
   extensions.samples = std::make_shared<UnnumberedWaves>(15);
-  EXPECT_THAT(failure("g", extensions), HasSubstr("[3, 5, 15, 16]"));
+  EXPECT_THAT(failure("g", extensions),
+              HasSubstr("sample 0: hq has 5 frames of 64x64, so lq must have 5 frames of 16x16, "
+                        "but has 5 frames of 16x15"));
+  struct ByteWaves : UnnumberedWaves {
+    data::TrainingSample sample(std::uint64_t uid) const override {
+      data::TrainingSample pair = UnnumberedWaves::sample(uid);
+      pair.hq = (pair.hq + 1) * 127.5;
+      return pair;
+    }
+  };
+  extensions.samples = std::make_shared<ByteWaves>();
+  EXPECT_THAT(failure("bytes", extensions), HasSubstr("sample 0: hq must be in [-1, 1]"));
   struct NoWaves : UnnumberedWaves {
     std::size_t epoch_size() const override { return 0; }
   };
