@@ -4,6 +4,7 @@
 #include <torch/library.h>
 
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <string>
@@ -14,6 +15,7 @@
 #include "callbacks.h"
 #include "config/settings_section.h"
 #include "oasis/core/error.h"
+#include "python_dataset.h"
 #include "train/module_term.h"
 
 namespace oasis::python {
@@ -27,6 +29,12 @@ at::Tensor run_velocity(const at::Tensor& latent, const at::Tensor& timesteps) {
   TORCH_CHECK(current_velocity, "velocity cannot be called after its training run has ended");
   const CallScope scope;
   return current_velocity(latent, timesteps);
+}
+
+/// Returns `settings` as JSON. It is then up to Python to notice the unread keys.
+std::string read_all(const train::CustomSettings& settings) {
+  using Section = config::SettingsSection<train::CustomSettings>;
+  return dynamic_cast<const Section&>(settings).read_as_json();
 }
 
 void refuse_unread_settings() {
@@ -91,8 +99,19 @@ void call_on_step(train::StepInfo& info) {
 
 }  // namespace
 
-PythonRun::PythonRun(bool has_losses, bool has_on_step) {
+PythonRun::PythonRun(bool has_losses, bool has_dataset, bool has_on_step, std::string script) {
+  script_.text = std::move(script);
   if (has_on_step) extensions_.on_step = call_on_step;
+  if (has_dataset) {
+    const auto dataset = std::make_shared<PythonDataset>();
+    extensions_.samples = dataset;
+    script_.open_samples = std::bind_front(&PythonDataset::open, dataset);
+    extensions_.configure = [](const train::CustomSettings& settings) {
+      read_all(settings);
+      refuse_unread_settings();
+      return train::ExtensionNeeds();
+    };
+  }
   if (!has_losses) return;
   extensions_.configure = [this](const auto& settings) { return create_losses(settings); };
   extensions_.losses = [this](c10::Device device) { return move_losses(device); };
@@ -101,9 +120,7 @@ PythonRun::PythonRun(bool has_losses, bool has_on_step) {
 PythonRun::~PythonRun() { current_velocity = nullptr; }
 
 train::ExtensionNeeds PythonRun::create_losses(const train::CustomSettings& settings) {
-  const auto& section =
-      dynamic_cast<const config::SettingsSection<train::CustomSettings>&>(settings);
-  const auto created = call_python("create_losses", {section.read_as_json()});
+  const auto created = call_python("create_losses", {read_all(settings)});
   for (const c10::IValue& term : created[0].toListRef()) {
     const auto& fields = term.toTupleRef().elements();
     terms_.push_back(std::make_shared<PythonTerm>(std::ssize(terms_), fields[0].toStringRef(),

@@ -12,6 +12,7 @@
 #include <new>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "callbacks.h"
@@ -30,6 +31,7 @@
 #include "train/run/failure_of.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
+#include "train/run/script_copy.h"
 #include "train/run/training_log.h"
 #include "train/train_config.h"
 #include "wording.h"
@@ -86,33 +88,39 @@ class Tf32Guard {
 using Outcome = std::tuple<bool, bool, std::int64_t, double, std::string>;
 
 Outcome train_to_the_end(const std::string& config, const std::vector<std::string>& overrides,
-                         const std::string& device, bool resume,
-                         const train::Extensions& extensions) {
-  const std::filesystem::path output =
-      train::read_train_keys(config, overrides, train::supplied_by(extensions)).output;
+                         const std::string& device, bool resume, const PythonRun& run) {
+  const train::Supplied supplied = train::supplied_by(run.extensions());
+  const train::TrainConfig keys = train::read_train_keys(config, overrides, supplied);
+  const std::filesystem::path& output = keys.output;
   if (!resume) train::refuse_to_overwrite(output, "pass resume=True to continue it");
-  train::Trainer trainer(config, overrides, device, extensions);
+  if (const auto& open = run.script().open_samples) {
+    open(train::load_train_config(config, overrides, train::ConfigUse::launch, supplied),
+         config::ConfigNode::load(train::find_config(config), overrides));
+  }
+  const train::Placement placement = train::find_placement(train::process_environment);
+  const bool leads = placement.rank == 0;
+  // The trainer makes its GPU the current one, and this restores the caller's.
+  const c10::DeviceGuard current_device(train::device_of_rank(device, placement));
+  train::Trainer trainer(config, overrides, device, run.extensions());
   if (resume) trainer.resume();
+  if (leads) train::keep_script(keys, run.script().text);
   const train::TrainingResult result = trainer.run();
   double loss = result.last_loss;
   if (loss == 0) {  // This call may have taken no step.
     const train::Curve logged = train::read_curves(output)["loss"];
     loss = logged.empty() ? std::nan("") : logged.back().second;
   }
-  const bool leads = train::find_placement(train::process_environment).rank == 0;
   return {result.signal != 0, leads && !trainer.times().has_trained, result.step, loss,
           (output / "model").string()};
 }
 
 Outcome train_here(const std::string& config, const std::vector<std::string>& overrides,
-                   const std::string& device, bool resume, bool has_losses, bool has_on_step) try {
+                   const std::string& device, bool resume, bool has_losses, bool has_dataset,
+                   bool has_on_step, std::string script) try {
   const InterruptScope interrupt;
   const Tf32Guard tf32;
-  // The trainer makes its GPU the current one, and this restores the caller's.
-  const c10::DeviceGuard current_device(
-      train::device_of_rank(device, train::find_placement(train::process_environment)));
-  const PythonRun run(has_losses, has_on_step);
-  return train_to_the_end(config, overrides, device, resume, run.extensions());
+  const PythonRun run(has_losses, has_dataset, has_on_step, std::move(script));
+  return train_to_the_end(config, overrides, device, resume, run);
 } catch (const Error& error) {
   restore_gpu_limits();  // The run may have ended during an evaluation.
   rethrow_python_cause(error);
@@ -124,16 +132,18 @@ Outcome train_here(const std::string& config, const std::vector<std::string>& ov
 
 /// Runs `oasis-train`, and returns its exit code. It prints the errors of OASIS and LibTorch as the
 /// program does, and leaves all others to Python.
-std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, bool has_on_step) {
+std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, bool has_dataset,
+                              bool has_on_step, std::string script) {
   std::vector<char*> argv;
   argv.reserve(words.size());
   for (std::string& word : words) argv.push_back(word.data());
-  const PythonRun run(has_losses, has_on_step);
+  const PythonRun run(has_losses, has_dataset, has_on_step, std::move(script));
   std::exception_ptr for_python;
   const auto body = [&] {
     try {
       return with_python_errors([&] {
-        return cli::run_train(static_cast<int>(argv.size()), argv.data(), run.extensions());
+        return cli::run_train(static_cast<int>(argv.size()), argv.data(), run.extensions(),
+                              run.script());
       });
     } catch (const Error&) {
       throw;
@@ -158,10 +168,12 @@ std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, b
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.def(
       "train(str config, str[] overrides, str device, bool resume, bool has_losses, "
-      "bool has_on_step) -> (bool, bool, int, float, str)",
+      "bool has_dataset, bool has_on_step, str script) -> (bool, bool, int, float, str)",
       &train_here);
-  library.def("train_main(str[] words, bool has_losses, bool has_on_step) -> int",
-              &train_as_program);
+  library.def(
+      "train_main(str[] words, bool has_losses, bool has_dataset, bool has_on_step, str script) "
+      "-> int",
+      &train_as_program);
 }
 
 }  // namespace oasis::python

@@ -43,7 +43,7 @@ class Settings(Mapping[Any, Any]):
             if key not in self._asked:
                 absent = [name for name in self._asked - self._values.keys() if isinstance(name, str)]
                 near = difflib.get_close_matches(str(key), absent, n=1)
-                advice = f"did you mean '{near[0]}'?" if near else "read it in `losses`, or remove it"
+                advice = f"did you mean '{near[0]}'?" if near else "read it in `losses` or `dataset`, or remove it"
                 yield f"unknown key '{self._path}.{key}', which your code has not read; {advice}"
             elif isinstance(value, Settings):
                 yield from value.unread()

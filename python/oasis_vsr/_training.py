@@ -1,4 +1,4 @@
-"""Runs the C++ trainer with losses and a step callback that are written in Python."""
+"""Runs the C++ trainer with losses, a dataset and a step callback that are written in Python."""
 
 import contextlib
 import dataclasses
@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, NoReturn
 import torch
 from torch import Tensor
 
+from ._dataset import Dataset, Workers, seed_cpu_generators
 from ._library import StrPath, callback
 from ._losses import Loss, Losses, LossInputs, seed_generators
 from ._overrides import Overrides, assignments
@@ -51,6 +52,7 @@ class TrainingResult(NamedTuple):
 
 
 MakeLosses = Callable[[Mapping[str, Any]], Mapping[str, Loss]]
+MakeDataset = Callable[[Mapping[str, Any]], Dataset]
 OnStep = Callable[[StepInfo], object]
 
 
@@ -58,37 +60,65 @@ class _Run:
     """What the trainer's callbacks work on."""
 
     make_losses: MakeLosses
+    make_dataset: MakeDataset
     on_step: OnStep
     settings: Settings
     losses: Losses
+    workers: Workers
 
 
 _RUN = _Run()
 _RUNNING = threading.Lock()
 
 
+def _read_script() -> bytes:
+    """Returns the source of the program that Python runs, or nothing if it has no file, as in a notebook."""
+    try:
+        return Path(getattr(sys.modules["__main__"], "__file__", None) or os.devnull).read_bytes()
+    except OSError:
+        return b""
+
+
 @contextlib.contextmanager
-def _running(losses: MakeLosses | None, on_step: OnStep | None) -> Iterator[tuple[bool, bool]]:
-    """Makes the user's functions those of the current run, and yields which of them were given."""
-    for name, function in {"losses": losses, "on_step": on_step}.items():
+def _running(
+    losses: MakeLosses | None, dataset: MakeDataset | None, on_step: OnStep | None
+) -> Iterator[tuple[bool, bool, bool, bytes]]:
+    """Makes the user's functions those of the current run. Yields which of them were given, and the script."""
+    for name, function in {"losses": losses, "dataset": dataset, "on_step": on_step}.items():
         if function is not None and not callable(function):
             raise TypeError(f"{name} must be a function, not {type(function).__name__}")
     if not _RUNNING.acquire(blocking=False):
         raise RuntimeError("this process is already training: start other runs in processes of their own")
     os.environ["OASIS_LAUNCHER_PYTHON"] = sys.executable  # for the iqa: metrics of `evaluation`
-    vars(_RUN).update(make_losses=losses, on_step=on_step)
+    vars(_RUN).update(make_losses=losses, make_dataset=dataset, on_step=on_step)
     try:
-        yield losses is not None, on_step is not None
+        yield losses is not None, dataset is not None, on_step is not None, _read_script()
     finally:
+        if hasattr(_RUN, "workers"):
+            _RUN.workers.close()
         if hasattr(_RUN, "losses"):
             _RUN.losses.resume_critics()
         vars(_RUN).clear()  # frees the losses' networks
         _RUNNING.release()
 
 
+@callback("open_dataset(str settings, int seed, int workers) -> int")
+def _open_dataset(settings: str, seed: int, workers: int) -> int:
+    _RUN.settings = Settings.from_json(settings)
+    seed_cpu_generators(seed)
+    _RUN.workers = Workers(_RUN.make_dataset(_RUN.settings), workers)
+    return _RUN.workers.length
+
+
+@callback("load_item(int index, int seed) -> Tensor[]")
+def _load_item(index: int, seed: int) -> list[Tensor]:
+    return _RUN.workers.load(index, seed)
+
+
 @callback("create_losses(str settings) -> ((str, bool)[], Dict(str, int))")
 def _create_losses(settings: str) -> tuple[list[tuple[str, bool]], dict[str, int]]:
-    _RUN.settings = Settings.from_json(settings)
+    if not hasattr(_RUN, "settings"):  # The dataset may already have read some of them.
+        _RUN.settings = Settings.from_json(settings)
     seed_generators()
     _RUN.losses = Losses(_RUN.make_losses(_RUN.settings))
     return [(term.name, term.trains_critic) for term in _RUN.losses.terms], _RUN.losses.needs()
@@ -145,7 +175,8 @@ def _finishing_the_step() -> Iterator[None]:
     def handle(*_: object) -> None:
         nonlocal was_pressed
         is_creating_losses = _RUN.make_losses is not None and not hasattr(_RUN, "losses")
-        if was_pressed or is_creating_losses:
+        is_creating_dataset = _RUN.make_dataset is not None and not hasattr(_RUN, "workers")
+        if was_pressed or is_creating_losses or is_creating_dataset:
             raise KeyboardInterrupt
         was_pressed = True
 
@@ -165,13 +196,14 @@ def train(
     losses: MakeLosses | None = None,
     on_step: OnStep | None = None,
     *,
+    dataset: MakeDataset | None = None,
     resume: bool = False,
 ) -> TrainingResult:
     """Trains in this process, as in a notebook.
 
     Ctrl-C finishes the step, saves a checkpoint, and raises KeyboardInterrupt. A second Ctrl-C interrupts your Python
     code at once, without saving. A mistake in the configuration raises ValueError. The run seeds torch's generators,
-    and with `losses` also `random` and NumPy.
+    and with `losses` or `dataset` also `random` and NumPy.
 
     Args:
         config: A YAML file, or the name of a bundled one such as `"stage1.yaml"` (docs/configuration.md).
@@ -179,14 +211,18 @@ def train(
             section's other keys, or strings such as `"train.steps=50"`, whose values are YAML.
         device: `"cpu"`, `"cuda"` or `"cuda:N"`. By default a GPU, if there is one.
         losses: Takes the configuration's section `custom:` as a mapping, and returns the losses to add, by name. Each
-            is a `Critic`, or a function or module that takes `LossInputs` and returns a scalar tensor. It is called
-            once on each rank, after seeding.
+            is a `Critic`, or a function or module that takes `LossInputs` and returns a scalar tensor, or a dict of
+            them, which are summed. It is called once on each rank, after seeding.
         on_step: Takes a `StepInfo` after each optimizer step.
+        dataset: Takes the section `custom:` too, and returns a map-style dataset to train on, in place of `data.train`.
+            An item is `(lq, hq)`, or a mapping with `"lq"` and `"gt"`. Without the LQ clip, the configuration's
+            `degradation` makes it. Clips are `[T, 3, H, W]` and images `[3, H, W]`, in [0, 1] or uint8. Items load in
+            `data.threads` forked processes, and torch, `random` and NumPy are seeded before each.
         resume: Continue from the output folder's latest checkpoint, or start from scratch if it has none. Without
             this, a folder that has a checkpoint raises ValueError.
     """
     arguments = os.fspath(config), assignments(overrides), str(device or ""), bool(resume)
-    with _running(losses, on_step) as given, _finishing_the_step():
+    with _running(losses, dataset, on_step) as given, _finishing_the_step():
         was_stopped, took_no_step, step, loss, model = torch.ops.oasis.train(*arguments, *given)
     if was_stopped:  # by Ctrl-C on another rank
         raise KeyboardInterrupt
@@ -196,7 +232,9 @@ def train(
     return TrainingResult(step, loss, Path(model))
 
 
-def train_main(*, losses: MakeLosses | None = None, on_step: OnStep | None = None) -> NoReturn:
+def train_main(
+    *, losses: MakeLosses | None = None, dataset: MakeDataset | None = None, on_step: OnStep | None = None
+) -> NoReturn:
     """Runs `oasis-train` with the options in `sys.argv`, and exits with its exit code. `train` has the arguments.
 
     `--gpus` and `--processes` start your script again for each rank, so the code before this call runs in every rank,
@@ -205,7 +243,7 @@ def train_main(*, losses: MakeLosses | None = None, on_step: OnStep | None = Non
     # As in the program, Ctrl-C ends the process until the trainer has something to save.
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
-    with _running(losses, on_step) as given:
+    with _running(losses, dataset, on_step) as given:
         try:
             sys.exit(torch.ops.oasis.train_main([os.fsencode(word) for word in sys.argv], *given))
         except torch.OutOfMemoryError:

@@ -1,8 +1,10 @@
-"""Ordinary PyTorch habits in losses and critics. test_habits.py trains with each row of `HABITS`."""
+"""Ordinary PyTorch habits in losses, critics and datasets. test_habits.py trains with each row of `HABITS`."""
 
 import copy
+import os
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 import torch
@@ -10,6 +12,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 from torch.nn.utils.parametrizations import spectral_norm
 from torch.utils.checkpoint import checkpoint
+from torch.utils.data import Dataset, Subset, TensorDataset, random_split
 
 import oasis_vsr as ov
 from plain_loop import TIMESTEP
@@ -203,4 +206,61 @@ HABITS: dict[str, Callable[[], dict[str, Any]]] = {
     "running_mean": lambda: {"balanced": Balanced()},
     "warm_up": lambda: {"late": late},
     "warm_up_of_critic": lambda: {"gan": LateGan()},
+}
+
+
+def clips(count: int, side: int) -> Tensor:
+    """Different clips `[count, 5, 3, side, side]` in [0, 1], which are the same in every call."""
+    return torch.rand(count, 5, 3, side, side, generator=torch.Generator().manual_seed(side))
+
+
+class Pairs(Dataset[Any]):
+    """Four items, which `form` makes from views of the LQ and HQ clips that the dataset keeps."""
+
+    def __init__(self, form: Callable[[Tensor, Tensor], Any]) -> None:
+        self.form, self.lq, self.hq = form, clips(4, 16), clips(4, 64)
+
+    def __len__(self) -> int:
+        return 4
+
+    def __getitem__(self, index: int) -> Any:
+        return self.form(self.lq[index], self.hq[index])
+
+
+class OpenedLazily(Dataset[Any]):
+    """Opens its file in the first `__getitem__` of each process, as datasets in LMDB or HDF5 do."""
+
+    def __init__(self) -> None:
+        Path("clips.raw").write_bytes((255 * clips(4, 64)).byte().numpy().tobytes())
+        self.file: int | None = None
+        self.owner = 0
+
+    def __len__(self) -> int:
+        return 4
+
+    def __getitem__(self, index: int) -> Any:
+        if self.file is None:
+            self.file, self.owner = os.open("clips.raw", os.O_RDONLY), os.getpid()
+        assert self.owner == os.getpid()
+        size = 5 * 3 * 64 * 64
+        hq = torch.frombuffer(bytearray(os.pread(self.file, size, index * size)), dtype=torch.uint8).view(5, 3, 64, 64)
+        return hq[..., ::4, ::4], hq
+
+
+def split_and_joined() -> Dataset[Any]:
+    first, _ = random_split(TensorDataset(clips(6, 16), clips(6, 64)), [2, 4], torch.Generator().manual_seed(0))
+    return first + Subset(Pairs(lambda lq, hq: (1 - lq, 1 - hq)), [3, 0])
+
+
+# Each row makes the result of a user's function `dataset`, with four items. test_dataset.py trains on them.
+DATASET_HABITS: dict[str, Callable[[], Dataset[Any]]] = {
+    "mapping_of_basicsr": lambda: Pairs(lambda lq, hq: {"lq": lq, "gt": hq, "key": "000/00000000"}),
+    "images": lambda: Pairs(lambda lq, hq: (lq[0], hq[0])),
+    "images_and_clips": lambda: Subset(Pairs(lambda lq, hq: (lq[1], hq[1])) + Pairs(lambda *pair: pair), [0, 1, 4, 5]),
+    "numpy_float64": lambda: Pairs(lambda lq, hq: [lq.double().numpy(), hq.double().numpy()]),
+    "transposed_views": lambda: Pairs(lambda lq, hq: (lq.mT, hq.mT)),
+    "noise_beyond_the_range": lambda: Pairs(lambda lq, hq: (1.2 * lq - 0.1, hq)),
+    "degrade_in_the_dataset": lambda: Pairs(lambda _, hq: (ov.degrade(hq, "light", seed=0), hq)),
+    "file_opened_lazily": OpenedLazily,
+    "split_and_joined": split_and_joined,
 }

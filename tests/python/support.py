@@ -81,7 +81,7 @@ def read_safetensors(path: Path) -> dict[str, Tensor]:
     start = 8 + int.from_bytes(data[:8], "little")
     header = json.loads(data[8:start])
     header.pop("__metadata__", None)
-    dtypes = {"F32": torch.float32, "BF16": torch.bfloat16, "I64": torch.int64}
+    dtypes = {"F32": torch.float32, "BF16": torch.bfloat16, "I64": torch.int64, "U8": torch.uint8}
     return {
         name: torch.frombuffer(
             bytearray(data[start + entry["data_offsets"][0] : start + entry["data_offsets"][1]]),

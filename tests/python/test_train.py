@@ -4,6 +4,7 @@ import json
 import math
 import os
 import signal
+import sys
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, NoReturn
@@ -53,6 +54,28 @@ def test_a_folder_with_a_checkpoint_is_resumed_only_on_request() -> None:
         with pytest.raises(ValueError, match="run contains checkpoints of an earlier run: pass resume=True"):
             train(f"train.steps={steps}", losses=fail)
     assert weights() == before
+
+
+def test_a_run_keeps_the_script_of_each_step_outside_its_models(monkeypatch: pytest.MonkeyPatch) -> None:
+    def go(text: str, steps: int, resume: bool = True) -> None:
+        Path("paper.py").write_text(text)
+        train(f"train.steps={steps}", resume=resume)
+
+    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
+    go("first", 1)
+    go("first", 2)
+    go("edited", 3)
+    with pytest.warns(UserWarning, match="nothing was trained"):
+        go("too late", 3)
+    with pytest.raises(ValueError, match="contains checkpoints"):
+        go("refused", 4, resume=False)
+    run("oasis-convert", "export", "--to", "diffusers", "--model", "run/model", "--out", "exported")
+    copies = {str(path): path.read_text() for path in Path().glob("*/**/*.py")}
+    assert copies == {"run/script-before-2.py": "first", "run/script.py": "edited"}
+
+    monkeypatch.delattr(sys.modules["__main__"], "__file__")  # as in a notebook
+    train("output=notebook")
+    assert not list(Path("notebook").glob("*.py"))
 
 
 def test_overrides_may_be_a_mapping() -> None:

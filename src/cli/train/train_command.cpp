@@ -33,6 +33,7 @@
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
+#include "train/config/sections.h"
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
 #include "train/end_run.h"
@@ -52,6 +53,7 @@
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
+#include "train/run/script_copy.h"
 #include "train/start_model.h"
 #include "train/start_run.h"
 
@@ -298,7 +300,7 @@ void announce_run(const TrainOptions& options, const train::RunSession& session,
 }
 
 int train_model(const TrainOptions& options, train::RunSession& session,
-                const train::Extensions& extensions) {
+                const train::Extensions& extensions, const TrainScript& script) {
   // An invalid device is reported before the videos are scanned.
   const c10::Device device = parse_device(options.device);
   const train::TrainConfig& config = session.config;
@@ -318,6 +320,7 @@ int train_model(const TrainOptions& options, train::RunSession& session,
     return 0;
   }
   if (!options.resume.empty()) trainer.resume();
+  if (leads) train::keep_script(config, script.text);
   const auto finished_before = leads ? train::finished_step(config.output) : std::nullopt;
   const train::TrainingResult result = trainer.run();
   const std::optional<train::RunResult> summary = end_run(session, trainer, result);
@@ -347,14 +350,15 @@ int train_model(const TrainOptions& options, train::RunSession& session,
 }
 
 int train_as_rank(const TrainOptions& options, const train::TrainConfig& config,
-                  const train::Placement& placement, const train::Extensions& extensions) {
+                  const train::Placement& placement, const train::Extensions& extensions,
+                  const TrainScript& script) {
   if (placement.rank != 0) {
     log::set_level(log::Level::warn);
     Progress::silence(true);
   }
   survive_failed_writes();
   train::RunSession session(config, placement);
-  return session.ranks.run([&] { return train_model(options, session, extensions); });
+  return session.ranks.run([&] { return train_model(options, session, extensions, script); });
 }
 
 /// Starts the ranks with the full command line of this process. The arguments of `train_main` may
@@ -407,12 +411,15 @@ int download_weights(const TrainOptions& options, const train::Extensions& exten
 
 }  // namespace
 
-int run_train(int argc, char** argv, const train::Extensions& extensions) {
+int run_train(int argc, char** argv, const train::Extensions& extensions,
+              const TrainScript& script) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
+  const auto load_root = [&options] {
+    return config::ConfigNode::load(train::find_config(options->config), options->overrides);
+  };
   if (options->print_config) {
-    const auto root =
-        config::ConfigNode::load(train::find_config(options->config), options->overrides);
+    const auto root = load_root();
     for (const auto& [key, setting] : train::read_settings(root, train::supplied_by(extensions))) {
       fmt::print("{}={}\n", key, setting.value);
     }
@@ -427,20 +434,32 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   }
   const bool makes_data =
       options->check_data || options->preview > 0 || !options->packing.folder.empty();
-  if (makes_data && extensions.samples) {
+  if (extensions.samples && (options->check_data || options->packing.whole)) {
     throw Error(ExitCode::usage,
-                "this program has its own samples: omit --check-data, --preview and --degrade-to");
+                "--check-data and --whole read data.train, but this program has its own samples: "
+                "use --preview, or --degrade-to without --whole");
   }
   if (!makes_data) convert_wan_start(*options, extensions);
   const bool launches = options->processes > 1 && !options->plan && !options->check_start &&
                         !train::is_launched_rank();
+  const train::Supplied supplied = train::supplied_by(extensions);
+  if (script.open_samples && !makes_data && !launches) {
+    script.open_samples(train::load_train_config(options->config, options->overrides,
+                                                 train::ConfigUse::launch, supplied),
+                        load_root());
+  }
   train::TrainConfig config =
       makes_data || launches
           ? train::load_train_config(options->config, options->overrides,
                                      makes_data ? train::ConfigUse::data : train::ConfigUse::launch,
-                                     train::supplied_by(extensions))
+                                     supplied)
           : train::load_config_of_rank(options->config, options->overrides, options->device,
                                        extensions);
+  if (makes_data && script.open_samples) {
+    script.open_samples(config, load_root());
+  } else if (makes_data && extensions.samples) {
+    train::configure_inference(load_root(), extensions.configure);
+  }
   check_report(options->json, config);
   if (options->plan) {
     train::keep_stored_checkpoints(config, options->overrides, /*reports=*/true);
@@ -471,8 +490,10 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     return report.at("finite") ? 0 : static_cast<int>(ExitCode::failed);
   }
   if (options->check_data) return check_data(config, options->json);
-  if (options->preview > 0) return preview_data(config, options->preview);
-  if (!options->packing.folder.empty()) return pack_data(config, options->packing);
+  if (options->preview > 0) return preview_data(config, options->preview, extensions.samples);
+  if (!options->packing.folder.empty()) {
+    return pack_data(config, options->packing, extensions.samples);
+  }
   if (options->ridge > 0) {
     if (!config.kind->has_projector()) {
       throw Error(ExitCode::usage, "--ridge: the model has no projector");
@@ -485,7 +506,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     print_fit(original, options->ridge, fit, options->json);
     return 0;
   }
-  return train_as_rank(*options, config, placement, extensions);
+  return train_as_rank(*options, config, placement, extensions, script);
 }
 
 int train_main(int argc, char** argv, const train::Extensions& extensions) {

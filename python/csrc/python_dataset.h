@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "oasis/data/sample_source.h"
+#include "train/train_config.h"
+
+namespace oasis::python {
+
+/// Presents the Python dataset of the current run (_dataset.py) as the trainer's samples. Each
+/// epoch visits its items in another random order, which depends only on the run's seed.
+class PythonDataset final : public data::SampleSource {
+ public:
+  /// Creates the dataset from the section `custom:` of `root`, and forks its workers. Call it once,
+  /// before any other method.
+  void open(const train::TrainConfig& config, const config::ConfigNode& root);
+
+  data::TrainingSample sample(std::uint64_t uid) const override;
+  std::size_t epoch_size() const override { return size_; }
+
+ private:
+  train::TrainConfig config_;
+  std::size_t size_ = 0;
+};
+
+}  // namespace oasis::python

@@ -1,0 +1,156 @@
+"""Loads the items of a user's dataset in worker processes, for the C++ trainer."""
+
+import contextlib
+import ctypes
+import math
+import multiprocessing
+import os
+import pickle
+import queue
+import signal
+import sys
+import traceback
+from collections.abc import Mapping, Sequence
+from multiprocessing.connection import Connection
+from typing import Any, Protocol
+
+import torch
+from torch import Tensor
+from torch.utils.data import IterableDataset, default_convert
+
+from ._losses import seed_generators
+
+_LIBC = ctypes.CDLL(None)  # conda's Python has no os.memfd_create
+_MFD_CLOEXEC = _PR_SET_PDEATHSIG = 1
+
+
+class Dataset(Protocol):
+    """A map-style dataset, such as a `torch.utils.data.Dataset`."""
+
+    def __getitem__(self, index: int, /) -> Any: ...
+
+
+def seed_cpu_generators(seed: int) -> None:
+    """Seeds torch's generator on the CPU, `random` and NumPy."""
+    torch.default_generator.manual_seed(seed)
+    seed_generators()
+
+
+def _clips(item: Any, index: int) -> list[Tensor]:
+    """Returns the HQ clip of an item, followed by its LQ clip if it has one, as floating point."""
+    if isinstance(item, Mapping):
+        if "gt" not in item:
+            raise ValueError(f"item {index} of the dataset must have the key 'gt', but has {list(item)}")
+        clips = [item[key] for key in ("gt", "lq") if key in item]
+    else:
+        clips = list(reversed(item)) if isinstance(item, tuple | list) else [item]
+    if len(clips) not in (1, 2):
+        raise ValueError(f"item {index} of the dataset must be (lq, hq) or hq alone, but has {len(clips)} parts")
+    clips = default_convert(clips)  # type: ignore[no-untyped-call]
+    for name, clip in zip(("hq", "lq"), clips, strict=False):
+        if not isinstance(clip, Tensor) or not (clip.is_floating_point() or clip.dtype == torch.uint8):
+            kind = getattr(clip, "dtype", type(clip).__name__)
+            raise TypeError(f"item {index} of the dataset: {name} must be a uint8 or floating-point tensor, not {kind}")
+    return [clip / 255 if clip.dtype == torch.uint8 else clip.detach() for clip in clips]
+
+
+def _picklable(error: Exception) -> Exception:
+    try:
+        pickle.loads(pickle.dumps(error))
+    except Exception:
+        return RuntimeError(f"{type(error).__name__}: {error}")
+    return error
+
+
+class _Worker:
+    """A forked process that loads one item at a time.
+
+    It returns the clips in an anonymous file in RAM, which unlike /dev/shm has no size limit in a container.
+    """
+
+    def __init__(self, dataset: Dataset) -> None:
+        self._file = _LIBC.memfd_create(b"oasis-item", _MFD_CLOEXEC)
+        self._failure = ""
+        context = multiprocessing.get_context("fork")
+        self._connection, theirs = context.Pipe()
+        self._process = context.Process(target=self._serve, args=(dataset, theirs, os.getpid()), daemon=True)
+        with theirs:
+            self._process.start()
+
+    def _shared(self, shapes: Sequence[torch.Size]) -> list[Tensor]:
+        """Returns float32 tensors that both processes see. The file grows as needed."""
+        sizes = [math.prod(shape) for shape in shapes]
+        values = torch.from_file(f"/proc/self/fd/{self._file}", shared=True, size=sum(sizes), dtype=torch.float32)
+        return [part.view(shape) for part, shape in zip(values.split_with_sizes(sizes), shapes, strict=True)]
+
+    def _serve(self, dataset: Dataset, connection: Connection, trainer: int) -> None:
+        # The trainer needs its workers until it has saved, and these signals often go to all processes of a job.
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1):
+            signal.signal(number, signal.SIG_IGN)
+        _LIBC.prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGKILL))
+        torch.set_num_threads(1)  # OpenMP's threads do not survive a fork.
+        while os.getppid() == trainer:  # The trainer may have died before the call of prctl.
+            index, seed = connection.recv()
+            reply: object
+            try:
+                seed_cpu_generators(seed)
+                clips = _clips(dataset[index], index)
+                shapes = [clip.shape for clip in clips]
+                for shared, clip in zip(self._shared(shapes), clips, strict=True):
+                    shared.copy_(clip)
+                reply = shapes, None, ""
+            except Exception as error:
+                reply = [], _picklable(error), traceback.format_exc()
+            sys.stdout.flush()  # This process ends by SIGKILL.
+            connection.send(reply)
+
+    def load(self, index: int, seed: int) -> list[Tensor]:
+        try:
+            self._connection.send((index, seed))
+            shapes, error, trace = self._connection.recv()
+        except (EOFError, ConnectionError):
+            self._failure = self._failure or f"a worker {self._describe_end(index)}"
+            raise RuntimeError(self._failure) from None
+        if error is not None:
+            raise error from RuntimeError(f"item {index} of the dataset failed in a worker:\n{trace}")
+        return [clip.clone() for clip in self._shared(shapes)]
+
+    def _describe_end(self, index: int) -> str:
+        self._process.join()
+        code = self._process.exitcode or 0
+        end = f"exited with code {code}" if code >= 0 else f"was killed by signal {-code} ({signal.strsignal(-code)})"
+        advice = ". If the machine ran out of RAM, lower data.threads" if code == -signal.SIGKILL else ""
+        return f"{end} before it had loaded item {index} of the dataset{advice}"
+
+    def close(self) -> None:
+        self._process.kill()
+        self._process.join()
+        self._process.close()
+        self._connection.close()
+        os.close(self._file)
+
+
+class Workers:
+    """Processes that each have a copy of a dataset. They end at `close`, or with the thread that created them."""
+
+    def __init__(self, dataset: Any, count: int) -> None:
+        if isinstance(dataset, IterableDataset) or not all(hasattr(dataset, m) for m in ("__getitem__", "__len__")):
+            raise TypeError(
+                f"dataset must return a map-style dataset, with __getitem__ and __len__, not {type(dataset).__name__}"
+            )
+        self.length = len(dataset)
+        if self.length == 0:
+            raise ValueError(f"dataset returned a {type(dataset).__name__} without items")
+        self._idle: queue.SimpleQueue[_Worker] = queue.SimpleQueue()
+        with contextlib.ExitStack() as started:
+            for _ in range(count):
+                self._idle.put(started.enter_context(contextlib.closing(_Worker(dataset))))
+            self.close = started.pop_all().close
+
+    def load(self, index: int, seed: int) -> list[Tensor]:
+        """Returns an item's HQ clip and any LQ clip, as float32. Several threads may call this at once."""
+        worker = self._idle.get()
+        try:
+            return worker.load(index, seed)
+        finally:
+            self._idle.put(worker)

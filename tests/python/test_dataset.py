@@ -1,0 +1,317 @@
+"""Tests of training on a user's dataset. The references are a plain DataLoader and an uninterrupted run."""
+
+import itertools
+import multiprocessing
+import os
+import random
+import signal
+import socket
+import sys
+import time
+from collections.abc import Callable, Mapping
+from functools import partial
+from pathlib import Path
+from typing import Any, NoReturn
+
+import numpy as np
+import pytest
+import torch
+import torch.nn.functional as F
+from torch import Tensor
+from torch.utils.data import ChainDataset, DataLoader, Dataset
+
+import oasis_vsr as ov
+from habits import DATASET_HABITS, clips
+from small_run import train, weights, write_pipeline
+from support import read_clip, read_safetensors, run
+
+pytestmark = pytest.mark.usefixtures("training_inputs")
+Pair = tuple[Tensor, Tensor]
+HQ, LQ = clips(1, 64)[0], clips(1, 16)[0]
+
+
+class Items(Dataset[Any]):
+    def __init__(self, load: Callable[[int], Any], length: int = 4) -> None:
+        self.load, self.length = load, length
+
+    def __len__(self) -> int:
+        return self.length
+
+    def __getitem__(self, index: int) -> Any:
+        return self.load(index)
+
+
+def seen(dataset: Any, *overrides: str, output: str = "run") -> list[Pair]:
+    """Trains, and returns the samples that reached the loss, as `[T, 3, H, W]` in [0, 1]."""
+    pairs: list[Pair] = []
+
+    def record(inputs: ov.LossInputs) -> Tensor:
+        pairs.append((ov.images(inputs.lq), ov.images(inputs.hq)))
+        return torch.zeros(())
+
+    train(f"output={output}", *overrides, dataset=dataset, losses=lambda _: {"record": record})
+    assert multiprocessing.active_children() == []
+    return pairs
+
+
+@pytest.mark.parametrize("habit", DATASET_HABITS)
+def test_an_epoch_has_the_items_of_a_data_loader(habit: str) -> None:
+    def as_clip(batch: Tensor) -> Tensor:
+        return batch.flatten(0, -4) / (255 if batch.dtype == torch.uint8 else 1)
+
+    expected = []
+    for batch in DataLoader(DATASET_HABITS[habit]()):
+        lq, hq = (batch["lq"], batch["gt"]) if isinstance(batch, dict) else batch
+        expected.append((as_clip(lq).float(), as_clip(hq).float()))
+    found = seen(lambda _: DATASET_HABITS[habit](), "data.threads=2")
+    for pairs in (expected, found):
+        pairs.sort(key=lambda pair: float(pair[1].flatten()[0]))
+    torch.testing.assert_close(found, expected)
+
+
+def draw(index: int) -> Tensor:
+    """A clip whose first four values are the index and a number from each generator."""
+    hq = HQ.clone()
+    hq.view(-1)[:4] = torch.tensor([index / 8, torch.rand(()), random.random(), np.random.rand()])
+    return hq
+
+
+def test_the_order_and_the_draws_depend_on_the_seed_and_the_epoch_but_not_on_the_workers() -> None:
+    def draws(seed: int, workers: int) -> Tensor:
+        def dataset(_: object) -> Items:
+            made.append((torch.rand(()).item(), random.random(), np.random.rand()))
+            return Items(draw, 6)
+
+        settings = f"seed={seed}", f"data.threads={workers}", "batch.global=6"
+        pairs = seen(dataset, *settings, output=f"run-{seed}-{workers}")
+        return torch.stack([hq.flatten()[:4] for _, hq in pairs])
+
+    made: list[tuple[float, ...]] = []
+    first, again, other = draws(1, 1), draws(1, 3), draws(2, 1)
+    assert first.equal(again)
+    assert made[0] == made[1]
+    assert not set(made[0]) & set(made[2])
+    epochs = (8 * torch.cat([first, other])[:, 0]).view(4, 6).tolist()
+    assert [sorted(epoch) for epoch in epochs] == [list(range(6))] * 4
+    assert len({tuple(epoch) for epoch in epochs}) == 4
+    assert len(set(torch.cat([first, other])[:, 1:].flatten().tolist())) == 2 * 12 * 3
+
+
+@pytest.mark.parametrize("item", [HQ, (HQ,), {"gt": HQ}], ids=["tensor", "tuple", "mapping"])
+def test_hq_alone_is_downscaled_by_bicubic(item: object) -> None:
+    (lq, hq), _ = seen(lambda _: [item], "train.steps=1")
+    expected = F.interpolate(HQ, scale_factor=0.25, mode="bicubic", antialias=True).clamp(0, 1)
+    torch.testing.assert_close(hq, HQ)
+    torch.testing.assert_close(lq, expected, rtol=0, atol=0.501 / 255)
+
+
+def test_hq_alone_gets_a_new_degradation_for_each_sample() -> None:
+    (first, _), (second, _) = seen(lambda _: [HQ], "train.steps=1", "seed=5", "degradation=stage1")
+    torch.testing.assert_close(first, ov.degrade(HQ, "stage1", seed=5))
+    assert not first.equal(second)
+    assert "degradation_settings" in Path("run/run.json").read_text()
+
+
+def test_only_hq_alone_needs_a_usable_degradation() -> None:
+    train(write_pipeline("{op: unregistered}"), "output=pairs", dataset=lambda _: [(LQ, HQ)])
+    Path("config.yaml").write_text(Path("config.yaml").read_text().replace("degradation: bicubic", ""))
+    with pytest.raises(ValueError, match="item 0 of the dataset: it has no lq: set degradation"):
+        train(dataset=lambda _: [HQ])
+
+
+def test_the_projector_is_fitted_and_the_heads_are_routed_on_the_dataset() -> None:
+    settings = "start=wan-mini", "head_map=start", "projector_init=ridge", "projector_init_samples=2", "train.steps=1"
+    for output, lq in (("run", LQ), ("other", LQ / 2)):
+        train(*settings, f"output={output}", dataset=partial(lambda items, _: items, [(lq, HQ)]))
+    fits = [read_safetensors(Path(output, "start/projector.safetensors")) for output in ("run", "other")]
+    assert not fits[0]["proj.weight"].equal(fits[1]["proj.weight"])
+    assert Path("run/routing/videos.txt").read_text() == "item 0 of the dataset\n"
+
+
+def test_the_dataset_and_the_losses_share_the_settings() -> None:
+    def dataset(settings: Mapping[str, Any]) -> list[Tensor]:
+        assert repr(settings["values"]) == repr([3, 2.0, False, "7", "off", None])
+        return [HQ]
+
+    def losses(settings: Mapping[str, Any]) -> dict[str, Any]:
+        assert settings["weight"] == 2
+        return {}
+
+    custom = 'custom={values: [3, 2.0, off, "7", "off", ~], weight: 2}'
+    with pytest.raises(ValueError, match=r"unknown key 'custom\.weight'"):
+        train(custom, dataset=dataset)
+    assert train(custom, dataset=dataset, losses=losses).step == 2
+
+
+@pytest.mark.parametrize(
+    ("item", "error", "message"),
+    [
+        ((LQ, HQ.transpose(0, 1)), ValueError, r"hq must have the shape \[frames, 3, H, W\].* has \[3, 5, 64, 64\]"),
+        (HQ[:0], ValueError, "not be empty"),
+        ((HQ, LQ), ValueError, "so lq must have 5 frames of 4x4, but has 5 frames of 64x64"),
+        (HQ[:4], ValueError, r"hq has 4 frames of 64x64, but the model needs 4n\+1 frames"),
+        (HQ[..., :56], ValueError, "56x64, but .* multiples of 16"),
+        ((LQ * 255, HQ), ValueError, r"lq must be in \[0, 1\].*lq / 255"),
+        (HQ * 2 - 1, ValueError, r"hq must be in \[0, 1\].*\(hq \+ 1\) / 2"),
+        (HQ.where(HQ < 0.99, torch.nan), ValueError, "hq contains NaN"),
+        (HQ.long(), TypeError, "hq must be a uint8 or floating-point tensor, not torch.int64"),
+        ({"hq": HQ}, ValueError, r"must have the key 'gt', but has \['hq'\]"),
+        ((LQ, HQ, "name"), ValueError, "has 3 parts"),
+        (HQ[:1], ValueError, "cannot share a micro-batch"),
+    ],
+)
+def test_a_wrong_item_is_named_by_its_index(item: object, error: type[Exception], message: str) -> None:
+    with pytest.raises(error, match=f"item 1 of the dataset.*{message}"):
+        train("batch.micro=2", dataset=lambda _: [HQ, item])
+
+
+@pytest.mark.parametrize(
+    ("dataset", "error", "message"),
+    [
+        ([HQ], TypeError, "dataset must be a function"),
+        (lambda _: ChainDataset([]), TypeError, "must return a map-style dataset"),
+        (lambda _: [], ValueError, "without items"),
+    ],
+)
+def test_a_wrong_dataset_is_refused(dataset: Any, error: type[Exception], message: str) -> None:
+    with pytest.raises(error, match=message):
+        train(dataset=dataset)
+
+
+class UnpicklableError(Exception):
+    def __init__(self, first: str, second: str) -> None:
+        super().__init__(first + second)
+
+
+def fail(error: Exception) -> NoReturn:
+    raise error
+
+
+@pytest.mark.parametrize(
+    ("failure", "error", "message"),
+    [
+        (partial(fail, FileNotFoundError("a.png")), FileNotFoundError, "a.png"),
+        (partial(fail, UnpicklableError("a", "b")), RuntimeError, "UnpicklableError: ab"),
+        (partial(signal.raise_signal, signal.SIGKILL), RuntimeError, "killed by signal 9 .* item 2 of the dataset"),
+    ],
+)
+def test_a_failing_worker_ends_the_run_with_its_cause(failure: Any, error: type[Exception], message: str) -> None:
+    with pytest.raises(error, match=message) as raised:
+        train("data.threads=2", dataset=lambda _: Items(lambda index: failure() if index == 2 else HQ))
+    if failure.func is fail:
+        assert "item 2 of the dataset" in str(raised.value.__cause__)
+        assert "in fail\n" in str(raised.value.__cause__)
+    assert multiprocessing.active_children() == []
+
+
+def test_the_workers_are_forked_before_the_run_has_its_lock_and_losses() -> None:
+    made: list[object] = []
+
+    def load(_: int) -> Tensor:
+        assert not made
+        assert not [file for file in Path("/proc/self/fd").iterdir() if file.resolve().name == "run.lock"]
+        return HQ
+
+    def losses(_: object) -> dict[str, Any]:
+        made.extend(multiprocessing.active_children())
+        return {}
+
+    train("data.threads=3", dataset=lambda _: Items(load), losses=losses)
+    assert len(made) == 3
+
+
+def test_ctrl_c_while_the_dataset_is_created_ends_the_call_at_once() -> None:
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)  # background jobs ignore SIGINT
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            train(dataset=lambda _: signal.raise_signal(signal.SIGINT))
+    finally:
+        signal.signal(signal.SIGINT, previous)
+
+
+def run_rank(environment: dict[str, str], options: tuple[str, ...], functions: dict[str, Any]) -> None:
+    os.setsid()
+    os.environ.update(environment)
+    sys.argv = [__file__, "--config=config.yaml", "--device=cpu", *options]
+    sys.modules["__main__"].__file__ = __file__
+    ov.train_main(**functions)
+
+
+def run_main(*options: str, ranks: int = 1, **functions: Any) -> set[int | None]:
+    """Calls `ov.train_main` in new processes that need not import torch again, and returns their exit codes."""
+    context = multiprocessing.get_context("forkserver")
+    context.set_forkserver_preload(["oasis_vsr", "pytest"])
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        job = {"WORLD_SIZE": str(ranks), "MASTER_ADDR": "127.0.0.1", "MASTER_PORT": str(unused.getsockname()[1])}
+    places = [{**os.environ, **job, "RANK": str(rank), "LOCAL_RANK": str(rank)} for rank in range(ranks)]
+    processes = [context.Process(target=run_rank, args=(place, options, functions)) for place in places]
+    for process in processes:
+        process.start()
+    for process in processes:
+        process.join()
+    return {process.exitcode for process in processes}
+
+
+def noise(_: object) -> Items:
+    return Items(lambda index: np.random.randint(64 * index, 64 * index + 64, (5, 3, 64, 64), dtype=np.uint8))
+
+
+def interrupt(info: ov.StepInfo) -> None:
+    for worker in multiprocessing.active_children():
+        Path(f"worker-{worker.pid}").touch()
+    if info.step == 1:
+        os.killpg(0, signal.SIGTERM)  # As from Slurm, the workers get it too.
+    if info.step == 4:
+        os.kill(os.getpid(), signal.SIGKILL)
+
+
+def is_running(pid: str) -> bool:
+    try:
+        return "zombie" not in Path("/proc", pid, "status").read_text()
+    except OSError:
+        return False
+
+
+@pytest.mark.parametrize(("ranks", "workers"), [(1, 3), (2, 1)])
+def test_a_run_resumes_exactly_after_sigterm_and_sigkill_and_leaves_no_worker(ranks: int, workers: int) -> None:
+    options = "--resume", "--set=train.steps=5", "--set=train.save_every=3", "--set=batch.global=4"
+    loader = f"--set=data.threads={workers}", f"--set=data.ahead={workers}"
+    for code in (143, -signal.SIGKILL):
+        assert run_main(*options, *loader, ranks=ranks, dataset=noise, on_step=interrupt) == {code}
+    pids = [file.name.removeprefix("worker-") for file in Path().glob("worker-*")]
+    assert len(pids) == 2 * ranks * workers
+    deadline = time.monotonic() + 60
+    while any(map(is_running, pids)):
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+    assert Path("run/checkpoints/step-00000003").exists()
+    assert run_main(*options, *loader, ranks=ranks, dataset=noise) == {0}
+    assert run_main(*options, "--out=whole", f"--set=data.threads={4 - workers}", ranks=ranks, dataset=noise) == {0}
+    assert weights() == weights("whole")
+    assert Path("run/script.py").read_text() == Path(__file__).read_text()
+
+
+def of_two_sizes(settings: Mapping[str, Any]) -> list[Tensor]:
+    return [torch.full(shape, settings["level"], dtype=torch.uint8) for shape in ((5, 3, 64, 64), (3, 32, 32))]
+
+
+def test_a_preview_shows_the_items() -> None:
+    assert run_main("--preview=2", "--set=custom.level=77", dataset=of_two_sizes) == {0}
+    sheet = read_clip("-i", "run/preview.png", height=64 + 32, width=4 * 64 + 800)
+    assert sheet[..., :64].eq(77).all()
+    assert not Path("run/script.py").exists()
+
+
+def edited(settings: object) -> Items:
+    return Items(lambda index: noise(settings)[index] // 2)
+
+
+def test_degrade_to_packs_the_samples_of_training() -> None:
+    options = "--degrade-to=packed", "--set=degradation=stage1"
+    assert run_main(*options, "--samples=4", dataset=noise) == {0}
+    packed = read_safetensors(Path("packed/samples-000000.safetensors"))
+    found = [packed[f"{name}.{n:08}"].transpose(0, 1) / 255 for n in range(4) for name in ("lq", "hq")]
+    torch.testing.assert_close(found, list(itertools.chain(*seen(noise, "degradation=stage1"))))
+    run("oasis-train", "--config=config.yaml", "--device=cpu", "--set=data.train=packed", "--out=stock")
+    assert run_main(*options, "--samples=5", dataset=noise) == {0}
+    assert run_main(*options, "--samples=6", dataset=edited) == {2}
