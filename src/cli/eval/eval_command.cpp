@@ -1,5 +1,7 @@
 // The oasis-eval command: it provides the metrics' weights, and runs the requested mode.
 
+#include "cli/eval/eval_command.h"
+
 #include <fmt/format.h>
 
 #include <string>
@@ -50,7 +52,9 @@ void add_ewarp_without_raft(EvalOptions& options) {
     evaluation.metrics.emplace_back(eval::kEwarpByDis);
 }
 
-int run(int argc, char** argv) {
+}  // namespace
+
+int run_eval(int argc, char** argv) {
   EvalOptions options;
   const EvalMode mode = parse_eval_options(argc, argv, options);
   if (mode == EvalMode::nothing) return 0;
@@ -77,12 +81,8 @@ int run(int argc, char** argv) {
   return static_cast<int>(download == ExitCode::done ? code : download);
 }
 
-}  // namespace
-
 int eval_main(int argc, char** argv) {
-  return run_program([&] { return run(argc, argv); },
-                     "omit the metrics that use neural networks, or lower --threads; with "
-                     "--model, choose a smaller --chunk or --tile");
+  return run_program([&] { return run_eval(argc, argv); }, kEvalMemoryHint);
 }
 
 }  // namespace oasis::cli
