@@ -49,6 +49,8 @@ void ClipMeters::for_each(const std::function<void(Entry&)>& step) {
     throw_if_interrupted();
     try {
       step(entry);
+    } catch (const RegisteredMetricError&) {
+      throw;
     } catch (const std::exception& thrown) {
       entry.meter.reset();
       const MetricOutcome outcome = classify_failure(thrown);

@@ -11,7 +11,7 @@
 namespace oasis::eval {
 
 /// Calls the meters of one clip together. A meter that throws is dropped, with a note in the
-/// result, and the others continue. Only a signal ends them all.
+/// result, and the others continue. Only a signal or a `RegisteredMetricError` ends them all.
 class ClipMeters {
  public:
   /// `result` has its name, reference and number of frames, and outlives the meters.

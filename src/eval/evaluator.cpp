@@ -54,6 +54,8 @@ MetricOutcome load(Metric& metric, bool references, WeightFolder& weights, IqaMe
   }
   if (outcome.kind == done && metric.load) metric.make = metric.load(files, device);
   return outcome;
+} catch (const RegisteredMetricError&) {
+  throw;
 } catch (const std::exception& thrown) {
   return report_load_failure(metric.name, thrown);
 }
@@ -71,13 +73,17 @@ void report_missing_weights(const std::vector<std::string>& omitted, bool uses_d
             fmt::join(weights.absent(), " "), catalogue::describe_download(weights.absent()));
 }
 
+bool is_builtin_psnr(const std::string& name) {
+  return name.starts_with("psnr") && is_builtin_name(name);
+}
+
 /// Explains a PSNR that is infinite because some frames equal their reference.
 void note_infinite_psnr(const std::vector<Metric>& metrics, const SettingNames& names,
                         ClipResult& clip) {
   for (const Metric& metric : metrics) {
     const MetricInfo& column = metric.columns.front();
     const auto curve = clip.per_frame.find(column.key);
-    if (!column.key.starts_with("psnr") || curve == clip.per_frame.end()) continue;
+    if (!is_builtin_psnr(column.key) || curve == clip.per_frame.end()) continue;
     std::vector<double> finite = curve->second;
     const std::size_t equal = std::erase_if(finite, [](double db) { return std::isinf(db); });
     if (equal == 0) continue;
@@ -156,6 +162,8 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
       for (const auto& note : result.notes) log::info("{}: {}", pair.name, note);
       return result;
     }
+  } catch (const RegisteredMetricError&) {
+    throw;
   } catch (const Error& error) {
     if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
     problem = error.what();
@@ -179,7 +187,7 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
 /// frame.
 void add_pictures(const std::vector<ClipPair>& pairs, EvaluationOptions options, ClipStore& store,
                   Evaluation& evaluation) {
-  std::erase_if(options.metrics, [](const std::string& name) { return !name.starts_with("psnr"); });
+  std::erase_if(options.metrics, [](const std::string& name) { return !is_builtin_psnr(name); });
   std::vector<Metric> metrics;
   for (const auto& name : options.metrics) metrics.push_back(metric_named(name, options.protocol));
   const std::vector<std::size_t> chosen = clips_to_picture(evaluation.result, options);
@@ -287,7 +295,8 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   }
   result.versions = weights.hashes();
   if (!iqa.version().empty()) result.versions["pyiqa"] = iqa.version();
-  const std::string hashes = fmt::format("weights {}", fmt::join(result.versions, " "));
+  std::string hashes = fmt::format("weights {}", fmt::join(result.versions, " "));
+  for (const MetricInfo& column : result.metrics) hashes += column.code_hash;
   result.versions.insert(
       {{"oasis", version()}, {"torch", torch_version()}, {"opencv", CV_VERSION}});
 

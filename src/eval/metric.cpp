@@ -11,6 +11,7 @@
 
 #include "config/config_node.h"
 #include "config/words.h"
+#include "eval/registered_metric.h"
 #include "oasis/core/error.h"
 
 namespace oasis::eval {
@@ -69,6 +70,12 @@ class FrameMeter : public Meter {
   std::function<double(const FramePair&)> score_;
 };
 
+std::string without_alias(const std::string& word) {
+  if (word == "psnr") return "psnr_rgb";
+  if (word == "e_warp" || word == "e*_warp") return "ewarp";
+  return word == "ssim" ? "ssim_y" : word;
+}
+
 }  // namespace
 
 MakeMeter mean_over_frames(const std::string& key,
@@ -99,7 +106,7 @@ Metric metric_named(const std::string& name, const Protocol& protocol) {
   for (Metric& metric : all_metrics(protocol)) {
     if (metric.name == name) return std::move(metric);
   }
-  throw Error(fmt::format("unknown metric {}", name));
+  return registered_metric(name, protocol);
 }
 
 std::vector<std::string> weights_of(const std::vector<std::string>& names,
@@ -118,22 +125,41 @@ std::vector<std::string> known_metrics() {
   return names;
 }
 
-std::vector<std::string> select_metrics(const std::string& list, const std::string& option) {
-  const auto known = known_metrics();
+bool is_builtin_name(const std::string& name) {
+  std::set<std::string> names = {"all", kEwarpByDis, kDoverNoAntialias};
+  for (const Metric& metric : all_metrics({})) {
+    names.insert(metric.name);
+    for (const MetricInfo& column : metric.columns) {
+      names.insert({column.key, config::small_letters(column.label)});
+    }
+  }
+  return names.contains(without_alias(name));
+}
+
+bool affects(const ProtocolLine& line, const MetricInfo& column) {
+  // A registered metric gets the same frames as those of IQA-PyTorch, whatever its name is.
+  return line.affects(column.code_hash.empty() ? column.key : std::string(kIqaPrefix));
+}
+
+std::vector<std::string> select_metrics(const std::string& list, const std::string& option,
+                                        const std::vector<std::string>& stored) {
+  std::vector<std::string> known = known_metrics();
+  for (const std::string& name : registered_metrics()) known.push_back(name);
+  for (const std::string& name : stored) {
+    if (std::ranges::count(known, name) == 0) known.push_back(name);
+  }
   if (config::small_letters(list) == "all") return known;
   std::set<std::string> wanted;
   std::istringstream words(list);
   for (std::string word; std::getline(words, word, ',');) {
-    word = config::small_letters(word);
-    if (word == "psnr") word = "psnr_rgb";
-    if (word == "e_warp" || word == "e*_warp") word = "ewarp";
-    if (word == "ssim") word = "ssim_y";
+    word = without_alias(config::small_letters(word));
     if (!word.starts_with(kIqaPrefix) &&
         std::find(known.begin(), known.end(), word) == known.end()) {
       const std::string near = config::nearest_name(word, known);
       throw Error(ExitCode::usage,
                   fmt::format("{}: unknown metric \"{}\"{}; choose from {}, or iqa:NAME for "
-                              "a metric of IQA-PyTorch",
+                              "a metric of IQA-PyTorch. A metric of your own needs the script or "
+                              "program that registers it",
                               option, word, near.empty() ? "" : "; did you mean " + near + "?",
                               fmt::join(known, ", ")));
     }
@@ -141,7 +167,10 @@ std::vector<std::string> select_metrics(const std::string& list, const std::stri
   }
   std::vector<std::string> selected;
   for (const Metric& metric : all_metrics({})) {
-    if (list.empty() ? metric.usual : wanted.contains(metric.name)) selected.push_back(metric.name);
+    if (list.empty() && metric.usual) selected.push_back(metric.name);
+  }
+  for (const std::string& name : known) {
+    if (wanted.contains(name)) selected.push_back(name);
   }
   for (const std::string& name : wanted) {
     if (name.starts_with(kIqaPrefix)) selected.push_back(name);

@@ -68,7 +68,7 @@ struct Metric {
   MakeMeter make;  ///< what `load` returned, if it is not null
 };
 
-/// All of them, in the order of the tables.
+/// The built-in ones, in the order of the tables.
 std::vector<Metric> all_metrics(const Protocol& protocol);
 
 /// For `metric_named`: `ewarp` with DIS flow, whatever flow the protocol has.
@@ -91,13 +91,21 @@ Metric metric_named(const std::string& name, const Protocol& protocol);
 std::vector<std::string> weights_of(const std::vector<std::string>& names,
                                     const Protocol& protocol);
 
-/// The names that `--metrics` takes, in the order of the tables.
+/// The names of the built-in metrics, in the order of the tables.
 std::vector<std::string> known_metrics();
+
+/// Whether `--metrics` or a table uses `name`, which is in lower case, for a built-in metric.
+bool is_builtin_name(const std::string& name);
+
+/// Whether a choice of the protocol can change the scores of `column`.
+bool affects(const ProtocolLine& line, const MetricInfo& column);
 
 /// "psnr_rgb,lpips", "all" (every one) or "" (the usual ones) to names in the order of the tables.
 /// `psnr` stands for `psnr_rgb`, `ssim` for `ssim_y`, as in DOVE's scripts. Throws `oasis::Error`
-/// (usage) that names `option` for an unknown name, with the nearest known one.
+/// (usage) that names `option` for an unknown name, with the nearest known one. `stored` has the
+/// keys of metrics that another process has registered; the list may name them, too.
 std::vector<std::string> select_metrics(const std::string& list,
-                                        const std::string& option = "--metrics");
+                                        const std::string& option = "--metrics",
+                                        const std::vector<std::string>& stored = {});
 
 }  // namespace oasis::eval

@@ -13,6 +13,12 @@ struct MetricFailure : Error {
   using Error::Error;
 };
 
+/// The code of a registered metric has failed, and its exception is nested in this one. It ends the
+/// evaluation and a training run, as it would in the user's own loop.
+struct RegisteredMetricError : Error {
+  using Error::Error;
+};
+
 /// What came of loading or running a metric, from the best outcome to the worst.
 struct MetricOutcome {
   enum class Kind {

@@ -33,7 +33,7 @@ static void from_json(const Json& json, EvaluationResult& result);
     const Type nlohmann_json_default_obj{};                                                    \
     NLOHMANN_JSON_EXPAND(NLOHMANN_JSON_PASTE(NLOHMANN_JSON_FROM_WITH_DEFAULT, __VA_ARGS__))    \
   }
-OASIS_JSON_FIELDS(MetricInfo, key, label, unit, definition, higher_is_better, decimals)
+OASIS_JSON_FIELDS(MetricInfo, key, label, unit, definition, higher_is_better, decimals, code_hash)
 OASIS_JSON_FIELDS(MissingMetric, key, reason)
 OASIS_JSON_FIELDS(PublishedRow, method, set, values, warnings, source)
 OASIS_JSON_FIELDS(Picture, uri, width, height)

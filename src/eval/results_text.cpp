@@ -105,7 +105,10 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
 bool is_relevant(const ProtocolLine& line, const EvaluationResult& result) {
   const auto has_reference = [](const ClipResult& clip) { return !clip.reference.empty(); };
   if (line.needs_reference && std::ranges::none_of(result.clips, has_reference)) return false;
-  return line.metrics.empty() ||
+  const auto is_affected = [&](const MetricInfo& column) {
+    return result.means.contains(column.key) && affects(line, column);
+  };
+  return line.metrics.empty() || std::ranges::any_of(result.metrics, is_affected) ||
          std::ranges::any_of(result.means, [&](auto& mean) { return line.affects(mean.first); });
 }
 

@@ -19,6 +19,14 @@ double ModelScore::value(const std::string& name) const {
   return (name == "psnr" || name == "ssim" ? 1 : -1) * merits.at(name);
 }
 
+std::string ModelScore::code_hash(const std::string& name) const {
+  return code_hashes.contains(name) ? code_hashes.at(name) : "";
+}
+
+bool ModelScore::is_comparable(const ModelScore& other, const std::string& name) const {
+  return set.matches(other.set) && code_hash(name) == other.code_hash(name);
+}
+
 ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
                       const std::map<std::string, double>& row) {
   const auto value = [&row](const std::string& name) {
@@ -56,6 +64,7 @@ void to_json(nlohmann::ordered_json& json, const ModelScore& score) {
   if (score.set.identity.empty()) return;
   json["set_identity"] = score.set.identity;
   json["values"] = score.values;
+  if (!score.code_hashes.empty()) json["code_hashes"] = score.code_hashes;
 }
 
 void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
@@ -70,6 +79,7 @@ void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
   score.weight = number(json.at("weight"));
   score.set = {number(json.at("bicubic_psnr")), number(json.at("bicubic_sharpness")),
                json.value("set_identity", "")};
+  if (json.contains("code_hashes")) json.at("code_hashes").get_to(score.code_hashes);
   if (!json.contains("values")) return;
   for (const auto& item : json.at("values").items())
     score.values[item.key()] = number(item.value());

@@ -40,6 +40,13 @@ struct ModelScore {
   /// The scores with their usual sign, keyed by "SET/METRIC". Set only for test sets from the
   /// configuration's `evaluation` section; `merits` then has keys of that form too.
   std::map<std::string, double> values = {};
+  /// For those keys of `values` whose metric a user has registered, the hash of its code.
+  std::map<std::string, std::string> code_hashes = {};
+
+  /// Returns the hash of the metric `name`, or an empty string if it is not a user's.
+  std::string code_hash(const std::string& name) const;
+  /// Whether both have measured the metric `name` on the same set, and with the same code.
+  bool is_comparable(const ModelScore& other, const std::string& name) const;
 
   /// Returns the score of the metric `name` with its usual sign, so LPIPS is positive.
   double value(const std::string& name) const;

@@ -2,8 +2,8 @@
 
 namespace oasis::cli {
 
-/// Runs `oasis-eval` in this process, with the attention patterns and adapters that your program
-/// has registered.
+/// Runs `oasis-eval` in this process, with the attention patterns, adapters and metrics that your
+/// program has registered.
 ///
 /// `argv[0]` is ignored. Errors are printed, not thrown, and the result is the exit code. Return
 /// that code from `main` at once, because the call installs signal handlers and makes the process

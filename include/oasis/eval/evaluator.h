@@ -44,7 +44,7 @@ struct SettingNames {
 struct EvaluationOptions {
   std::string method;                   ///< name in tables
   Protocol protocol;                    ///< as used, options of the user applied
-  std::vector<std::string> metrics;     ///< of the catalogue
+  std::vector<std::string> metrics;     ///< built-in or registered
   media::FrameRange frames;             ///< of each clip
   std::filesystem::path weights;        ///< folder, may be empty
   bool checked_weights = true;          ///< known hashes must fit
@@ -79,7 +79,7 @@ struct Evaluation {
 /// Scores pair after pair: its frames stream through all metrics, and again for the luma pulse.
 /// What goes wrong with one clip is said in its `error` (and logged), and the next one follows; a
 /// metric that cannot be had of a clip is said in its `notes`. Throws `oasis::Error` on
-/// interruption.
+/// interruption, and if a registered metric throws, whose exception is nested in that error.
 Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions& options);
 
 }  // namespace oasis::eval

@@ -20,6 +20,8 @@ struct MetricInfo {
   std::string definition;  ///< one line: colour space, range, network, source
   bool higher_is_better = true;
   int decimals = 4;
+  /// A hash of a registered metric's code and options. It is empty for all other metrics.
+  std::string code_hash = {};
 };
 
 /// A metric that could not be computed, and why: "needs alex.pth in --weights".

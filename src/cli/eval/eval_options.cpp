@@ -9,9 +9,11 @@
 #include <optional>
 
 #include "cli/common_options.h"
+#include "config/words.h"
 #include "core/files/report_path.h"
 #include "core/precision.h"
 #include "eval/compare/figure.h"
+#include "eval/compare/metric_selection.h"
 #include "eval/compare/stored_protocol.h"
 #include "eval/compare/table_file.h"
 #include "eval/metric.h"
@@ -344,7 +346,7 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
   });
   options.study.allows_other_frames =
       app.count("--align") > 0 && evaluation.protocol.align != eval::Align::refuse;
-  if (app.count("--metrics") > 0 && evaluation.metrics != eval::known_metrics()) {
+  if (app.count("--metrics") > 0 && config::small_letters(given.metrics) != "all") {
     options.study.metrics = evaluation.metrics;
   }
   options.json = app.count("--json") > 0;
@@ -406,7 +408,12 @@ EvalMode parse_eval_options(int argc, char** argv, EvalOptions& options) {
       given.metrics = fmt::format("{}", fmt::join(eval::stored_metrics(*stored), ","));
     log::info("clips are scored with the protocol of the stored scores, {}", stored->protocol);
   }
-  evaluation.metrics = eval::select_metrics(given.metrics);
+  // Selecting among stored scores does not need the code of their metrics.
+  const bool only_selects =
+      !given.metrics.empty() && std::ranges::none_of(options.sources, &eval::Source::is_clips);
+  evaluation.metrics = eval::select_metrics(
+      given.metrics, "--metrics",
+      only_selects ? eval::stored_custom_metrics(options.sources) : std::vector<std::string>());
   evaluation.download_iqa_weights = options.download && app.count("--offline") == 0;
   if (mode != EvalMode::download) resolve_scoring(app, given, upscales, options);
   return mode;

@@ -20,13 +20,16 @@
 namespace oasis::eval {
 namespace {
 
-/// Returns the protocol's choices that affect the metric `key`, and one for each weight file.
-std::vector<ProtocolLine> settings_of(const EvaluationResult& result, const std::string& key) {
+/// Returns the protocol's choices that affect `column`, and one for each weight file.
+std::vector<ProtocolLine> settings_of(const EvaluationResult& result, const MetricInfo& column) {
   static const std::vector<Metric> metrics = all_metrics({});
   std::vector<ProtocolLine> lines = protocol_lines(result.settings);
-  std::erase_if(lines, [&](const ProtocolLine& line) { return !line.affects(key); });
+  std::erase_if(lines, [&](const ProtocolLine& line) { return !affects(line, column); });
+  if (!column.code_hash.empty()) {
+    lines.push_back({"higher_is_better", fmt::to_string(column.higher_is_better)});
+  }
   for (const Metric& metric : metrics) {
-    if (std::ranges::count(metric.columns, key, &MetricInfo::key) == 0) continue;
+    if (std::ranges::count(metric.columns, column.key, &MetricInfo::key) == 0) continue;
     for (const WeightFile& file : metric.files) {
       for (const std::string& name : file.names) {
         if (result.versions.contains(name)) lines.push_back({name, result.versions.at(name)});
@@ -43,7 +46,7 @@ std::map<std::string, std::string> find_conflicts(const std::vector<EvaluationRe
   std::map<std::string, std::string> conflicts;
   for (const EvaluationResult& result : results) {
     for (const MetricInfo& metric : result.metrics) {
-      for (const ProtocolLine& setting : settings_of(result, metric.key)) {
+      for (const ProtocolLine& setting : settings_of(result, metric)) {
         const std::string line = setting.text();
         const auto& [method, theirs] =
             first_seen.try_emplace({metric.key, setting.what}, result.method, line).first->second;
@@ -155,6 +158,23 @@ void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                             reasons.front()));
   }
   notes.insert(notes.end(), reasons.begin(), reasons.end());
+}
+
+void note_other_code(const std::vector<EvaluationResult>& results,
+                     std::vector<std::string>& notes) {
+  std::map<std::string, std::pair<std::string, std::string>> first_seen;  // hash and method, by key
+  std::set<std::string> noted;
+  for (const EvaluationResult& result : results) {
+    for (const MetricInfo& metric : result.metrics) {
+      const auto& [hash, method] =
+          first_seen.try_emplace(metric.key, metric.code_hash, result.method).first->second;
+      if (hash == metric.code_hash || !noted.insert(metric.key).second) continue;
+      notes.push_back(fmt::format(
+          "{} and {} got {} from different versions of the script or program that defines it: if "
+          "the metric itself has changed, score them again",
+          method, result.method, metric.key));
+    }
+  }
 }
 
 std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results, bool is_allowed,

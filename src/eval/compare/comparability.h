@@ -17,6 +17,10 @@ bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b);
 void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                                std::vector<std::string>& notes);
 
+/// Names in `notes` each registered metric whose code differs between two of `results`. Such a
+/// metric is kept, because its file usually also holds the method, which is meant to differ.
+void note_other_code(const std::vector<EvaluationResult>& results, std::vector<std::string>& notes);
+
 /// Returns for each result whether it covers less of some clip than another result does, or other
 /// frames of it, or has another reference or LQ input for it than an earlier result, and says so in
 /// `notes`. Unless `is_allowed`, throws `oasis::Error` (usage) instead.

@@ -10,6 +10,7 @@
 #include "eval/metric.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
 namespace {
@@ -26,13 +27,33 @@ std::string metric_of_column(std::string key) {
   return key;
 }
 
+std::string metric_of(const MetricInfo& column) {
+  return column.code_hash.empty() ? metric_of_column(column.key) : column.key;
+}
+
+std::string metric_of(const MissingMetric& missing) {
+  return is_builtin_name(missing.key) ? metric_of_column(missing.key) : missing.key;
+}
+
 }  // namespace
+
+std::vector<std::string> stored_custom_metrics(const std::vector<Source>& sources) {
+  std::set<std::string> keys;
+  for (const Source& source : sources) {
+    for (const std::filesystem::path& file : source.files) {
+      for (const MetricInfo& column : read_results(file).metrics) {
+        if (!column.code_hash.empty()) keys.insert(column.key);
+      }
+    }
+  }
+  return {keys.begin(), keys.end()};
+}
 
 void keep_metrics(EvaluationResult& result, const std::vector<std::string>& names) {
   if (names.empty()) return;
   std::set<std::string> others;
   const auto is_other_metric = [&](const auto& metric) {
-    if (std::ranges::count(names, metric_of_column(metric.key)) == 0) others.insert(metric.key);
+    if (std::ranges::count(names, metric_of(metric)) == 0) others.insert(metric.key);
     return others.contains(metric.key);
   };
   std::erase_if(result.metrics, is_other_metric);
@@ -51,7 +72,7 @@ void keep_metrics(std::vector<Source>& sources, const std::vector<std::string>& 
   std::set<std::string> present, sets;
   for (Source& source : sources) {
     for (auto& [set, result] : source.results) {
-      for (const MetricInfo& metric : result.metrics) present.insert(metric_of_column(metric.key));
+      for (const MetricInfo& metric : result.metrics) present.insert(metric_of(metric));
       for (const MissingMetric& metric : result.missing) present.insert(metric.key);
       keep_metrics(result, names);
       if (!result.metrics.empty() || !result.missing.empty()) sets.insert(set);

@@ -10,6 +10,9 @@
 // list selects everything.
 namespace oasis::eval {
 
+/// Reads the results files of `sources`, and returns the keys of the registered metrics in them.
+std::vector<std::string> stored_custom_metrics(const std::vector<Source>& sources);
+
 /// Removes the scores of all other metrics.
 void keep_metrics(EvaluationResult& result, const std::vector<std::string>& names);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eval/metric.h"
+#include "eval/registered_metric.h"
 
 namespace oasis::eval {
 
@@ -17,7 +18,8 @@ Protocol stored_protocol(const EvaluationResult& result, const std::vector<std::
 }
 
 std::vector<std::string> stored_metrics(const EvaluationResult& result) {
-  const std::vector<std::string> known = known_metrics();
+  std::vector<std::string> known = known_metrics();
+  for (const std::string& name : registered_metrics()) known.push_back(name);
   std::vector<std::string> names;
   for (const MetricInfo& column : result.metrics) {
     std::string name = column.key;

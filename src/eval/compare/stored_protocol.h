@@ -12,7 +12,8 @@ namespace oasis::eval {
 /// protocol, since an `--align` of the stored method says nothing about another method's clips.
 Protocol stored_protocol(const EvaluationResult& result, const std::vector<std::string>& changes);
 
-/// The names of the metrics that `result` has, as `select_metrics` takes them.
+/// The names of the metrics that `result` has and this process knows, as `select_metrics` takes
+/// them.
 std::vector<std::string> stored_metrics(const EvaluationResult& result);
 
 }  // namespace oasis::eval

@@ -13,6 +13,7 @@
 #include "eval/clip_evaluation.h"
 #include "eval/frame_stream.h"
 #include "eval/iqa/iqa_metrics.h"
+#include "eval/metric_failure.h"
 #include "eval/published.h"
 #include "eval/sets/earlier_results.h"
 #include "media/file_kind.h"
@@ -123,10 +124,13 @@ void remove_empty_folders(const TestSet& set, const std::filesystem::path& folde
   }
 }
 
-/// Runs `work`, and returns the first line of its error, or "". An interruption is not caught.
+/// Runs `work`, and returns the first line of its error, or "". An interruption and the error of a
+/// registered metric are not caught.
 std::string problem_of(const std::function<void()>& work) try {
   work();
   return {};
+} catch (const RegisteredMetricError&) {
+  throw;
 } catch (const std::exception& error) {
   throw_if_interrupted();
   const std::string text = error.what();
@@ -332,7 +336,9 @@ std::optional<RepeatedEvaluation::Means> RepeatedEvaluation::stored_baseline(
     const std::string& name, const Set& set) const try {
   EvaluationResult stored = read_results(job_.output / name / (set.name + ".json"));
   const auto is_stored = [&](const Metric& metric) {
-    return std::ranges::count(stored.metrics, metric.columns.front().key, &MetricInfo::key) > 0;
+    const MetricInfo& column = metric.columns.front();
+    const auto found = std::ranges::find(stored.metrics, column.key, &MetricInfo::key);
+    return found != stored.metrics.end() && found->code_hash == column.code_hash;
   };
   if (stored.versions[kSetIdentityKey] != set.identity) return std::nullopt;
   return std::ranges::all_of(set.metrics, is_stored) ? std::optional(stored.means) : std::nullopt;

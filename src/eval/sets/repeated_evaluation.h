@@ -81,7 +81,8 @@ class RepeatedEvaluation {
             const infer::MemoryBudget& budget);
 
   /// Upscales and scores the clips of `process`, and reports the finished fraction to `progress`.
-  /// Throws on a signal. Any other failure becomes the `problem` of its set.
+  /// Throws on a signal, and a `RegisteredMetricError`. Any other failure becomes the `problem` of
+  /// its set.
   Share score_share(const MakeModel& make_model, const Round& round, int process,
                     const std::function<void(double)>& progress) const;
   /// Returns the scores of the round's sets, and replaces their results files. `shares` is in the
@@ -89,7 +90,7 @@ class RepeatedEvaluation {
   std::vector<Scores> combine(const Round& round, std::vector<Share> shares);
 
   /// Reads the means that the baseline round `name` has stored. Returns nothing if they are
-  /// missing, lack a metric, or are from other clips, frames or another protocol.
+  /// missing, lack a metric, or are from other clips, frames, protocol or metric code.
   std::optional<Means> stored_baseline(const std::string& name, const Set& set) const;
 
  private:

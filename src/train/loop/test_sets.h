@@ -34,7 +34,7 @@ class TestSets {
   /// Evaluates the model on each test set that has no scores for `step` in `record`, and before
   /// that bicubic, unless its scores are stored. A set that fails gets a warning and no score. On
   /// SIGINT or SIGTERM, returns early. At step 0, a signal or a clip that cannot be scored throws
-  /// `oasis::Error` instead.
+  /// `oasis::Error` instead. So does an exception in a registered metric, at any step.
   virtual SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                           const ValidationRecord& record) = 0;
 

@@ -142,12 +142,13 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
   for (const auto& [name, score] : scores) {
     ScoreHistory& history = record_.test_sets[name];
     // A run that is resumed with an added metric evaluates the same step again. Log only the new
-    // metrics then, so that the others do not appear twice.
-    const bool is_repeat = history.latest && history.latest->step == score.step &&
-                           history.latest->set.matches(score.set);
+    // and changed metrics then, so that the others do not appear twice.
+    const bool is_repeat = history.latest && history.latest->step == score.step;
     LogRow row;
     for (const auto& [key, value] : score.values) {
-      if (!is_repeat || !history.latest->values.contains(key)) row["evaluation/" + key] = value;
+      const bool is_logged = is_repeat && history.latest->values.contains(key) &&
+                             history.latest->is_comparable(score, key);
+      if (!is_logged) row["evaluation/" + key] = value;
     }
     reporter.add_scores(score.step, row);
     if (history.latest && !history.latest->set.matches(score.set)) {

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <exception>
 #include <iterator>
 #include <set>
 #include <sstream>
@@ -19,6 +20,7 @@
 #include "core/quiet_work.h"
 #include "core/terminal.h"
 #include "core/uncounted_work.h"
+#include "eval/metric_failure.h"
 #include "model/bicubic/bicubic_model.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
@@ -62,6 +64,16 @@ std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& conf
 /// Returns a score's name, "SET/METRIC", as `train.best_metric` spells it.
 std::string score_name(const EvaluatedSet& set, const std::string& key) {
   return utf8_name(set.name + "/" + key);
+}
+
+/// Like `failure_of`, but the error of a registered metric ends the run, as that of a loss does.
+std::string failure_of_scoring(const std::function<void()>& work) try {
+  work();
+  return {};
+} catch (const eval::RegisteredMetricError&) {
+  throw;
+} catch (const std::exception&) {
+  return failure_of([] { std::rethrow_exception(std::current_exception()); });
 }
 
 /// Returns the column that stands for a metric. The paper reports DOVER without antialiasing.
@@ -237,8 +249,10 @@ std::vector<std::size_t> RunEvaluation::unscored_sets(const ValidationRecord& re
   for (std::size_t i = 0; const EvaluatedSet& set : reported_sets()) {
     const std::optional<ModelScore> latest = record.of_set(utf8_name(set.name)).latest;
     const auto is_scored = [&](const eval::Metric& metric) {
+      const eval::MetricInfo& column = metric.columns.front();
+      const std::string name = score_name(set, column.key);
       return latest && latest->step == step && latest->set.identity == set.identity &&
-             latest->merits.contains(score_name(set, metric.columns.front().key));
+             latest->merits.contains(name) && latest->code_hash(name) == column.code_hash;
     };
     if (!std::ranges::all_of(set.metrics, is_scored)) indices.push_back(i);
     ++i;
@@ -289,7 +303,7 @@ std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round ro
   };
   std::string own;  // It stays empty if this rank does not finish its clips.
   const auto place = std::ranges::find(scoring_ranks_, comm_.rank()) - scoring_ranks_.begin();
-  const std::string failure = place == round.processes ? "" : failure_of([&] {
+  const std::string failure = place == round.processes ? "" : failure_of_scoring([&] {
     eval::Share share = evaluator_->score_share(make_model, round, static_cast<int>(place), show);
     for (eval::SetShare& set : share.sets) {
       if (comm_.world() > 1 && !set.problem.empty()) {
@@ -361,6 +375,7 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
         const std::string name = score_name(set, column.key);
         const double value = score.values[name] = means.at(column.key);
         score.merits[name] = column.higher_is_better ? value : -value;
+        if (!column.code_hash.empty()) score.code_hashes[name] = column.code_hash;
       }
     }
     update_run_record(output_, [&set, &row = result.paper](RunRecord& run) {

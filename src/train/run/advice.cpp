@@ -37,7 +37,7 @@ Advice advise(const RunScores& scores, bool has_perceptual_loss) {
   ModelScore chosen = *scores.last;
   const std::string metric = chosen.metric;
   const auto is_comparable = [&](const std::optional<ModelScore>& score) {
-    return score && score->merits.contains(metric) && score->set.matches(scores.last->set);
+    return score && score->merits.contains(metric) && score->is_comparable(*scores.last, metric);
   };
   if (chosen.weight < kFlatWeight) {
     advice.obstacle = "the validation clips are flat; choose clips with detail";

@@ -64,7 +64,8 @@ SetAside results_to_set_aside(const ResultSteps& results, std::int64_t step) {
 BestAction best_action(const std::optional<ModelScore>& best, const ModelScore& candidate) {
   const double merit = candidate.merit(candidate.metric);
   if (merit == -HUGE_VAL) return BestAction::keep;
-  if (!best || best->metric != candidate.metric || !best->set.matches(candidate.set)) {
+  if (!best || best->metric != candidate.metric ||
+      !best->is_comparable(candidate, candidate.metric)) {
     return BestAction::restart;
   }
   return merit > best->merit(candidate.metric) ? BestAction::replace : BestAction::keep;
