@@ -14,6 +14,7 @@
 
 #include "arguments.h"
 #include "call_scope.h"
+#include "callbacks.h"
 #include "convert/download_weights.h"
 #include "core/full_float32.h"
 #include "core/interrupt.h"
@@ -47,7 +48,8 @@ class LoadedMetric : public torch::CustomClassHolder {
                         in_python_terms(found.problem));
       files.push_back(found.path);
     }
-    if (metric_.load) metric_.make = metric_.load(files, device);
+    if (!metric_.load) return;
+    metric_.make = with_python_errors([&] { return metric_.load(files, device); });
   }
 
   /// The key of the main score.
@@ -74,7 +76,9 @@ class LoadedMetric : public torch::CustomClassHolder {
       throw_if_interrupted();
       return {index, read(output[index]), reference ? read((*reference)[index]) : at::Tensor()};
     };
-    for (std::int64_t i = 0; i < output.size(0); ++i) meter->add(frames_at(i), result);
+    with_python_errors([&] {
+      for (std::int64_t i = 0; i < output.size(0); ++i) meter->add(frames_at(i), result);
+    });
     if (meter->begin_second_pass()) {
       for (std::int64_t i = 0; i < output.size(0); ++i) meter->add_again(frames_at(i));
     }

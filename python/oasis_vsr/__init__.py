@@ -5,6 +5,7 @@ The implementation is the C++ library of the OASIS programs. See docs/python.md.
 
 from . import diffusers, metrics
 from ._attention import attention
+from ._custom_metrics import register_metric
 from ._degrade import degrade
 from ._library import VERSION
 from ._losses import Critic, LossInputs, images
@@ -30,6 +31,7 @@ __all__ = [
     "images",
     "load",
     "metrics",
+    "register_metric",
     "register_operator",
     "train",
     "train_main",

@@ -1,0 +1,141 @@
+"""Metrics that are written in Python, in a run's evaluation and in the table."""
+
+import json
+import random
+import runpy
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pytest
+import torch
+from torch import Tensor, nn
+
+import oasis_vsr as ov
+from small_run import logged, train, weights, write_test_set
+from support import read_clip, run, write_clip
+
+pytestmark = pytest.mark.usefixtures("training_inputs")
+
+
+def draw(*_: Tensor) -> float:
+    return torch.rand(()).item() + random.random() + np.random.rand()
+
+
+def best_score() -> Any:
+    return json.loads(Path("run/best/validation_score.json").read_text())
+
+
+def test_a_class_is_built_once_and_its_scores_reach_the_log_the_best_model_and_the_table() -> None:
+    built = []
+
+    class Distance(nn.Module):
+        def __init__(self) -> None:
+            super().__init__()
+            self.dropout = nn.Dropout(0.9)
+            built.append(self)
+
+        def forward(self, output: Tensor, reference: Tensor) -> Any:
+            assert not torch.is_grad_enabled()
+            assert not output.is_inference()  # or a loss could not share the metric's caches
+            return self.dropout(output - reference).square().mean((1, 2, 3)) * 100
+
+    ov.register_metric("MSE", Distance, higher_is_better=False)
+    seen: dict[int, float] = {}
+    settings = write_test_set(), "evaluation.metrics=[mse]", "train.best_metric=set/mse", "train.validate_every=1"
+    reference = read_clip("-i", "set/GT/a.mkv", height=64, width=64)
+    Path("set/GT/a.mkv").unlink()
+    write_clip(Path("set/GT/a.mkv"), reference)  # as RGB, which every decoder reads alike
+    train(*settings, on_step=lambda info: seen.update({info.step: info.values["evaluation/set/mse"]}))
+
+    output = read_clip("-i", "run/evaluation/set/a.mkv", height=64, width=64)
+    assert seen[2] == pytest.approx(100 * (output / 255 - reference / 255).square().mean().item(), abs=1e-4)
+    assert len(built) == 1
+    assert logged("evaluation/set/mse").keys() == {0, 1, 2}
+    assert seen[1] != seen[2]
+    assert seen[best_score()["step"]] == min(seen.values())
+    run("oasis-eval", "--compare", "run", "--table", "table.md")
+    assert "MSE ↓" in Path("table.md").read_text()
+    assert f"{seen[2]:.4f}" in Path("table.md").read_text()
+
+
+def test_what_a_metric_gets_and_may_return() -> None:
+    clip = torch.tensor([0.0, 0.25, 1.0]).view(3, 1, 1, 1).expand(3, 3, 8, 8)
+    metric = ov.metrics.Metric("mine")
+
+    class Scaled:
+        def __init__(self, factor: float) -> None:
+            self.factor = factor
+
+        def __call__(self, output: Tensor) -> Any:
+            return self.factor * output.numpy().mean((1, 2, 3))
+
+    ov.register_metric("mine", partial(Scaled, 12), higher_is_better=True, needs_reference=False)
+    assert metric(clip) == pytest.approx(5)
+    ov.register_metric("mine", lambda a, b: (a[1] - b[0]).mean().item(), higher_is_better=True, pairs=True)
+    assert metric(clip, clip / 2) == pytest.approx((0.25 + 0.875) / 2)
+    ov.register_metric("mine", lambda *_: None, higher_is_better=True)
+    with pytest.raises(TypeError, match="metric 'mine' must return a tensor or a number, not NoneType"):
+        metric(clip, clip)
+    with pytest.raises(ValueError, match="a built-in metric uses this name"):
+        ov.register_metric("lpips", draw, higher_is_better=False)
+
+
+def test_random_numbers_of_a_metric_are_its_own() -> None:
+    ov.register_metric("noise", draw, higher_is_better=True)
+    clip = torch.zeros(2, 3, 8, 8)
+    assert ov.metrics.Metric("noise")(clip, clip) == ov.metrics.Metric("noise")(clip, clip)
+    test_set = write_test_set()
+
+    def draws_of_run(metric: str) -> list[float]:
+        torch.manual_seed(1)
+        random.seed(1)
+        np.random.seed(1)
+        drawn: list[float] = []
+        settings = f"output={metric}", test_set, f"evaluation.metrics=[{metric}]", "train.validate_every=1"
+        train(*settings, on_step=lambda _: drawn.append(draw()))
+        return drawn
+
+    assert draws_of_run("noise") == draws_of_run("psnr")
+    assert weights("noise") == weights("psnr")
+
+
+@pytest.mark.parametrize("method", ["__init__", "__call__"])
+def test_an_exception_ends_the_run_with_its_type_and_traceback(method: str) -> None:
+    def fail(*_: object) -> None:
+        raise ZeroDivisionError("in my metric")
+
+    ov.register_metric("broken", type("Broken", (), {method: fail}), higher_is_better=True)
+    with pytest.raises(ZeroDivisionError, match="in my metric") as raised:
+        train(write_test_set(), "evaluation.metrics=[broken]")
+    assert raised.traceback[-1].name == "fail"
+
+
+@pytest.mark.filterwarnings("ignore:nothing was trained")
+def test_a_resumed_run_scores_again_after_the_file_of_its_metric_has_changed() -> None:
+    settings = write_test_set(), "evaluation.metrics=[level]", "train.best_metric=set/level", "train.steps=1"
+    calls: list[Tensor] = []
+
+    def scores_with(value: int) -> tuple[float, float]:
+        Path("level.py").write_text(f"def level(output, reference):\n    calls.append(output)\n    return {value}\n")
+        ov.register_metric("level", runpy.run_path("level.py", {"calls": calls})["level"], higher_is_better=True)
+        calls.clear()
+        train(*settings, resume=True)
+        bicubic = json.loads(Path("run/evaluation/bicubic/set.json").read_text())
+        return logged("evaluation/set/level")[1], bicubic["means"]["level"]
+
+    assert scores_with(2) == (2, 2)
+    assert scores_with(2) == (2, 2)
+    assert not calls
+    assert scores_with(1) == (1, 1)
+    assert best_score()["values"] == {"set/level": 1}
+
+
+def test_the_arguments_of_a_partial_count_as_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    hashes = []
+    monkeypatch.setattr(torch.ops.oasis, "register_metric", lambda *arguments: hashes.append(arguments[-1]))
+    for factor in (1, 1, 2):
+        Path("paper.py").write_text(f"ov.register_metric('scaled', partial(draw, {factor}), higher_is_better=True)")
+        runpy.run_path("paper.py", globals())
+    assert hashes[0] == hashes[1] != hashes[2]
