@@ -347,6 +347,8 @@ bool parse_with_one_input(CLI::App& app, int argc, char** argv) try {
                           paths.size()));
 }
 
+}  // namespace
+
 int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   jobs::FileOptions options;
   bool doctor = false, preview = false, verify = false;
@@ -426,11 +428,8 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   return static_cast<int>(report.exit_code());
 }
 
-}  // namespace
-
 int infer_command(int argc, char** argv, const LearnLike& learn_like) {
-  return run_program([&] { return run_infer(argc, argv, learn_like); },
-                     "choose a smaller --chunk or --tile");
+  return run_program([&] { return run_infer(argc, argv, learn_like); }, kInferMemoryHint);
 }
 
 }  // namespace oasis::cli

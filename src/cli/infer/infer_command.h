@@ -17,4 +17,10 @@ using LearnLike = std::function<void(const std::string& teacher, jobs::FileOptio
 /// not.
 int infer_command(int argc, char** argv, const LearnLike& learn_like);
 
+/// What a user can do when upscaling runs out of memory.
+inline constexpr const char* kInferMemoryHint = "choose a smaller --chunk or --tile";
+
+/// Does the work of `infer_command`, but throws errors instead of printing them.
+int run_infer(int argc, char** argv, const LearnLike& learn_like);
+
 }  // namespace oasis::cli

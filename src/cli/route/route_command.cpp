@@ -12,6 +12,7 @@
 #include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
+#include "cli/route/route_command.h"
 #include "config/degradation_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -290,6 +291,8 @@ void refuse_trained_folder(const std::filesystem::path& out) {
                           out.string()));
 }
 
+}  // namespace
+
 int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   routing::RouteOptions options;
   options.policy = policy;
@@ -318,11 +321,8 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   return 0;
 }
 
-}  // namespace
-
 int route_main(int argc, char** argv, const routing::AssignmentPolicy& policy) {
-  return run_program([&] { return run_route(argc, argv, policy); },
-                     "choose a smaller --crop or fewer --frames");
+  return run_program([&] { return run_route(argc, argv, policy); }, kRouteMemoryHint);
 }
 
 }  // namespace oasis::cli
