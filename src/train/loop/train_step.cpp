@@ -212,16 +212,23 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
 }
 
 std::set<std::size_t> TrainStep::unused_parameters() const {
-  const std::size_t first = model().trained().size();
-  if (objective_.custom_terms().empty() || first == parameters_.size()) return {};
+  const std::size_t first_of_losses =
+      objective_.custom_terms().empty() ? parameters_.size() : model().trained().size();
+  std::vector<std::size_t> of_user;
   std::string used;
-  for (std::size_t i = first; i < parameters_.size(); ++i)
+  for (std::size_t i = 0; i < parameters_.size(); ++i) {
+    const bool of_adapter =
+        !config_.adapter.empty() && parameters_[i].first.starts_with("adapter.");
+    if (i < first_of_losses && !of_adapter) continue;
+    of_user.push_back(i);
     used += gradients_.has_any(i) ? '1' : '0';
+  }
+  if (of_user.empty()) return {};
   const std::vector<std::string> of_ranks = comm_->all_gather_text(used);
   std::set<std::size_t> unused;
   for (std::size_t i = 0; i < used.size(); ++i) {
     const auto uses = [i](const std::string& of_rank) { return of_rank[i] == '1'; };
-    if (std::ranges::none_of(of_ranks, uses)) unused.insert(first + i);
+    if (std::ranges::none_of(of_ranks, uses)) unused.insert(of_user[i]);
   }
   return unused;
 }

@@ -87,7 +87,8 @@ class TrainStep {
   /// Runs the forward and backward passes of all micro-batches in training mode. Afterwards the
   /// model is back in evaluation mode, and all buffers have their earlier values.
   Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
-  /// Returns the indices of the losses' parameters that got no gradient in this step, on any rank.
+  /// Returns the indices of the adapter's and the custom losses' parameters that got no gradient in
+  /// this step, on any rank.
   std::set<std::size_t> unused_parameters() const;
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 
