@@ -222,7 +222,7 @@ void ConfigNode::remove_if_off(const std::string& key) const {
 
 std::string ConfigNode::dump() const { return dump_yaml(*state_->node); }
 
-std::string ConfigNode::one_line() const { return one_line_yaml(*state_->node); }
+std::string ConfigNode::one_line() const { return typed_one_line_yaml(*state_->node); }
 
 std::string ConfigNode::json() const { return as_json(*state_->node); }
 

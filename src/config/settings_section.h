@@ -54,11 +54,25 @@ class SettingsSection final : public Reader {
     return opened_.at(name_).json();
   }
 
+  /// Returns the named section as JSON, followed by that of `start`. No key counts as read.
+  std::vector<std::string> json_sources() const {
+    auto sources = start_ != nullptr ? start_->json_sources() : std::vector<std::string>();
+    if (opened_.contains(name_)) sources.insert(sources.begin(), opened_.at(name_).json());
+    return sources;
+  }
+
+  /// Records that the caller has taken the value `yaml` for `key`, from `json_sources` or as a
+  /// fallback.
+  void count_as_read(const std::string& key, const std::string& yaml) const {
+    find<bool>(key, false, &ConfigNode::has);
+    read_[key] = yaml;
+  }
+
   /// Returns all values that were read, fallbacks included, as a YAML mapping on one line.
   std::string values_read() const {
     YamlValue all{.kind = YamlKind::mapping};
     for (const auto& [key, value] : read_) apply_override(all, fmt::format("{}={}", key, value));
-    return one_line_yaml(all);
+    return typed_one_line_yaml(all);
   }
 
  private:

@@ -7,11 +7,17 @@
 namespace oasis::config {
 namespace {
 
+bool may_be_number_or_boolean(const std::string& text) {
+  bool flag = false;
+  return text.find_first_of("+-.0123456789") == 0 ||
+         YAML::convert<bool>::decode(YAML::Node(text), flag);
+}
+
 /// Serialises a tree. A value that occurs several times is written once with a numbered anchor, and
 /// afterwards as an alias.
 class YamlWriter {
  public:
-  explicit YamlWriter(const YamlValue& root) {
+  explicit YamlWriter(const YamlValue& root, bool keeps_types = false) : keeps_types_(keeps_types) {
     count_uses(root);
     write(root);
   }
@@ -41,6 +47,9 @@ class YamlWriter {
         emitter_ << YAML::Null;
         break;
       case YamlKind::scalar:
+        if (keeps_types_ && !value.plain && may_be_number_or_boolean(value.text)) {
+          emitter_ << YAML::DoubleQuoted;
+        }
         emitter_ << value.text;
         break;
       case YamlKind::list:
@@ -59,10 +68,17 @@ class YamlWriter {
     }
   }
 
+  bool keeps_types_;
   YAML::Emitter emitter_;
   std::map<const YamlValue*, std::size_t> uses_;
   std::map<const YamlValue*, std::string> anchors_;
 };
+
+std::string write_one_line(YamlValue value, bool keeps_types) {
+  value.flow = true;
+  const std::string text = YamlWriter(value, keeps_types).text();
+  return text.substr(0, text.find_last_not_of('\n') + 1);
+}
 
 }  // namespace
 
@@ -87,10 +103,8 @@ void YamlMapping::remove(const std::string& key) {
 
 std::string dump_yaml(const YamlValue& value) { return YamlWriter(value).text(); }
 
-std::string one_line_yaml(YamlValue value) {
-  value.flow = true;
-  const std::string text = dump_yaml(value);
-  return text.substr(0, text.find_last_not_of('\n') + 1);
-}
+std::string one_line_yaml(YamlValue value) { return write_one_line(std::move(value), false); }
+
+std::string typed_one_line_yaml(YamlValue value) { return write_one_line(std::move(value), true); }
 
 }  // namespace oasis::config

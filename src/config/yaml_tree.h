@@ -75,4 +75,7 @@ std::string dump_yaml(const YamlValue& value);
 /// Serialises `value` in flow style, without a line break.
 std::string one_line_yaml(YamlValue value);
 
+/// The same, but text such as "12" or "off" stays in quotes, for readers that infer types.
+std::string typed_one_line_yaml(YamlValue value);
+
 }  // namespace oasis::config
