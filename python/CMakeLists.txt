@@ -4,7 +4,7 @@ set(package ${CMAKE_CURRENT_BINARY_DIR}/oasis_vsr)
 
 function(oasis_assemble_package target package)
   oasis_compile_library(${target})
-  target_link_libraries(${target} PRIVATE oasis_cli_train oasis_eval oasis_jobs oasis_convert oasis_degrade)
+  target_link_libraries(${target} PRIVATE oasis_cli_train oasis_cli_route oasis_cli_like oasis_cli_eval oasis_degrade)
   target_precompile_headers(${target} REUSE_FROM oasis_precompiled)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
   # Hidden symbols cannot clash with those of other packages.

@@ -10,12 +10,14 @@
 
 #include <filesystem>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "call_scope.h"
 #include "catalogue/install.h"
 #include "convert/save_network.h"
 #include "network_inputs.h"
+#include "python_adapter.h"
 
 namespace oasis::python {
 namespace {
@@ -27,6 +29,12 @@ class SharedNetwork : public torch::CustomClassHolder {
 
   std::string folder() const { return folder_.path.string(); }
   bool has_vae() const { return network_.about.decoder->is_vae(); }
+
+  /// The handle of the network's adapter, which in this process can only be a Python one.
+  std::optional<at::Tensor> adapter() const {
+    if (!network_.adapter) return std::nullopt;
+    return dynamic_cast<const PythonAdapter&>(*network_.adapter).handle();
+  }
 
   c10::Dict<std::string, at::Tensor> parameters() const {
     c10::Dict<std::string, at::Tensor> all;
@@ -104,7 +112,7 @@ class SharedNetwork : public torch::CustomClassHolder {
     const std::lock_guard lock(mutex_);
     follow_parameters();
     const CallScope scope;
-    return step();
+    return with_python_errors(step);
   }
 
   model::ModelFolder folder_;
@@ -120,6 +128,7 @@ TORCH_LIBRARY_FRAGMENT(oasis, library) {
       .def(torch::init<std::string, c10::Device, at::ScalarType>())
       .def("folder", &SharedNetwork::folder)
       .def("has_vae", &SharedNetwork::has_vae)
+      .def("adapter", &SharedNetwork::adapter)
       .def("parameters", &SharedNetwork::parameters)
       .def("project", &SharedNetwork::project)
       .def("restore", &SharedNetwork::restore)

@@ -7,9 +7,7 @@
 #include <array>
 #include <cmath>
 #include <cstdint>
-#include <exception>
 #include <filesystem>
-#include <new>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -19,10 +17,9 @@
 #include "cli/train/train_command.h"
 #include "core/gpu_memory.h"
 #include "core/interrupt_scope.h"
-#include "core/log_wording.h"
-#include "core/program.h"
 #include "oasis/core/error.h"
 #include "oasis/train/trainer.h"
+#include "programs.h"
 #include "python_run.h"
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
@@ -130,37 +127,13 @@ Outcome train_here(const std::string& config, const std::vector<std::string>& ov
   throw Error(error.code(), message);
 }
 
-/// Runs `oasis-train`, and returns its exit code. It prints the errors of OASIS and LibTorch as the
-/// program does, and leaves all others to Python.
 std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, bool has_dataset,
                               bool has_on_step, std::string script) {
-  std::vector<char*> argv;
-  argv.reserve(words.size());
-  for (std::string& word : words) argv.push_back(word.data());
   const PythonRun run(has_losses, has_dataset, has_on_step, std::move(script));
-  std::exception_ptr for_python;
-  const auto body = [&] {
-    try {
-      return with_python_errors([&] {
-        return cli::run_train(static_cast<int>(argv.size()), argv.data(), run.extensions(),
-                              run.script());
-      });
-    } catch (const Error&) {
-      throw;
-    } catch (const c10::Error&) {
-      throw;
-    } catch (const std::bad_alloc&) {
-      throw;
-    } catch (const std::exception&) {
-      for_python = std::current_exception();
-      return static_cast<int>(ExitCode::failed);
-    }
+  const auto train = [&run](int argc, char** argv) {
+    return cli::run_train(argc, argv, run.extensions(), run.script());
   };
-  const log::Reword rewording = log::set_rewording(nullptr);  // The script has the options.
-  const int code = run_program(body, cli::kTrainMemoryHint);
-  log::set_rewording(rewording);
-  if (for_python) std::rethrow_exception(for_python);
-  return code;
+  return run_as_program(std::move(words), train, cli::kTrainMemoryHint);
 }
 
 }  // namespace

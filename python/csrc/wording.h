@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "callbacks.h"
 #include "oasis/core/error.h"
 
 namespace oasis::python {
@@ -11,12 +12,14 @@ namespace oasis::python {
 /// since the package installs the programs.
 std::string in_python_terms(const std::string& message);
 
-/// Returns `work()`, and rewords the library's errors with `in_python_terms`.
+/// Returns `work()`, and rewords the library's errors with `in_python_terms`. An exception in the
+/// user's Python code keeps its type and traceback.
 template <class Work>
 auto with_python_terms(const Work& work) {
   try {
     return work();
   } catch (const Error& error) {
+    rethrow_python_cause(error);
     throw Error(error.code(), in_python_terms(error.what()));
   }
 }

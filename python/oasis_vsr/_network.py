@@ -8,6 +8,7 @@ import torch
 from torch import Tensor, nn
 from torch.utils.hooks import RemovableHandle
 
+from ._adapter import Instance
 from ._library import StrPath, call, check_tensors, tied_to
 
 
@@ -48,6 +49,9 @@ class Network(nn.Module):
     It runs whole clips, without tiles. All parameters are trainable, except those of a frozen VAE decoder. Under
     autocast, the DiT computes in the lower precision. The submodules `projector`, `dit` and `decoder` only hold
     parameters, which C++ shares: change them in place, as optimizers, `load_state_dict` and `to` do.
+
+    If the model has an adapter, the submodule `adapter` is an instance of your class. It starts in evaluation mode,
+    and the parameters that its constructor freezes stay frozen.
     """
 
     projector: nn.Module
@@ -60,8 +64,15 @@ class Network(nn.Module):
         self._shared: dict[str, Tensor] = self._native.parameters()
         self._hook_warning = _HookWarning()
         for name, tensor in self._shared.items():
-            self._share(name, tensor)
+            if not name.startswith("adapter."):
+                self._share(name, tensor)
+        handle = self._native.adapter()
+        self._adapter = None if handle is None else Instance.of(handle)
+        if self._adapter:
+            self.adapter = self._adapter.module
         self.requires_grad_(True)
+        for parameter in self._adapter.frozen if self._adapter else ():
+            parameter.requires_grad_(False)
         self.decoder.requires_grad_(not self._native.has_vae())
 
     def forward(self, lq: Tensor) -> Tensor:
@@ -86,27 +97,37 @@ class Network(nn.Module):
     def save(self, folder: StrPath) -> None:
         """Writes a new model folder, which `load`, `upscale` and all programs read.
 
-        It raises ValueError if you have added parameters, for which a model folder has no place.
+        It raises ValueError if you have added parameters that are not part of an `Adapter`.
         """
         self._check_sharing()
         saved = set(self._shared.values())
         if added := [name for name, parameter in self.named_parameters() if parameter not in saved]:
             raise ValueError(
                 f"a model folder cannot hold the added parameters {', '.join(added[:3])}{', ...' * (len(added) > 3)}: "
-                "use torch.save(network.state_dict(), ...), or keep your layers in a module beside the network"
+                "use torch.save(network.state_dict(), ...), or keep your layers in an ov.Adapter"
             )
+        if self._adapter:
+            self._adapter.follow_buffers()
         self._native.save(os.fspath(folder))
 
     def __getstate__(self) -> dict[str, Any]:
         """Supports `copy.deepcopy` and pickle. The copy reloads the model folder or checkpoint, which must exist."""
-        return {"folder": self._native.folder(), "parameters": dict(self.named_parameters()), "training": self.training}
+        return {
+            "folder": self._native.folder(),
+            "parameters": dict(self.named_parameters()),
+            "buffers": dict(self.named_buffers()),
+            "training": {name: module.training for name, module in self.named_modules()},
+        }
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         Network.__init__(self, state["folder"])
         for name, value in state["parameters"].items():
             self._shared[name].data = value.data
             self._shared[name].requires_grad_(value.requires_grad)
-        self.train(state["training"])
+        for name, buffer in self.named_buffers():
+            buffer.data = state["buffers"][name]
+        for name, module in self.named_modules():
+            module.training = state["training"][name]
 
     def _share(self, name: str, tensor: Tensor) -> None:
         *path, leaf = name.split(".")

@@ -10,7 +10,7 @@ from typing import Any
 Overrides = Sequence[str] | Mapping[str, Any]
 
 
-def _as_yaml(value: object, key: str) -> str:
+def as_yaml(value: object, key: str) -> str:
     if value is None:
         return "null"
     if isinstance(value, bool):
@@ -22,13 +22,13 @@ def _as_yaml(value: object, key: str) -> str:
     if isinstance(value, str | os.PathLike):
         return json.dumps(os.fspath(value), ensure_ascii=False)
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{_as_yaml(name, key)}: {_as_yaml(item, key)}" for name, item in value.items()) + "}"
+        return "{" + ", ".join(f"{as_yaml(name, key)}: {as_yaml(item, key)}" for name, item in value.items()) + "}"
     if isinstance(value, Sequence):
-        return "[" + ", ".join(_as_yaml(item, key) for item in value) + "]"
+        return "[" + ", ".join(as_yaml(item, key) for item in value) + "]"
     raise TypeError(f"overrides: {key} must be a number, bool, str, path, list or dict, not {type(value).__name__}")
 
 
-def _is_section(value: object) -> bool:
+def is_section(value: object) -> bool:
     """Whether `value` is a mapping whose keys can be parts of a dotted key."""
     return isinstance(value, Mapping) and all(isinstance(key, str) and key.isidentifier() for key in value)
 
@@ -36,10 +36,10 @@ def _is_section(value: object) -> bool:
 def _flatten(overrides: Mapping[str, Any], prefix: str = "") -> Iterator[str]:
     for name, value in overrides.items():
         key = f"{prefix}{name}"
-        if _is_section(value):
+        if is_section(value):
             yield from _flatten(value, f"{key}.")
         else:
-            yield f"{key}={_as_yaml(value, key)}"
+            yield f"{key}={as_yaml(value, key)}"
 
 
 def assignments(overrides: Overrides) -> list[str]:

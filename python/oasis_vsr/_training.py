@@ -6,7 +6,6 @@ import os
 import signal
 import sys
 import threading
-import traceback
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -19,6 +18,7 @@ from ._dataset import Dataset, Workers, seed_cpu_generators
 from ._library import StrPath, callback
 from ._losses import Loss, Losses, LossInputs, seed_generators
 from ._overrides import Overrides, assignments
+from ._program import exit_with
 from ._settings import Settings
 
 
@@ -69,6 +69,11 @@ class _Run:
 
 _RUN = _Run()
 _RUNNING = threading.Lock()
+
+
+def is_training() -> bool:
+    """Whether a training run is under way in this process."""
+    return _RUNNING.locked()
 
 
 def _read_script() -> bytes:
@@ -203,7 +208,7 @@ def train(
 
     Ctrl-C finishes the step, saves a checkpoint, and raises KeyboardInterrupt. A second Ctrl-C interrupts your Python
     code at once, without saving. A mistake in the configuration raises ValueError. The run seeds torch's generators,
-    and with `losses` or `dataset` also `random` and NumPy.
+    and with `losses`, `dataset` or an adapter also `random` and NumPy.
 
     Args:
         config: A YAML file, or the name of a bundled one such as `"stage1.yaml"` (docs/configuration.md).
@@ -240,12 +245,5 @@ def train_main(
     `--gpus` and `--processes` start your script again for each rank, so the code before this call runs in every rank,
     and once more in the process that starts them.
     """
-    # As in the program, Ctrl-C ends the process until the trainer has something to save.
-    if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
-        signal.signal(signal.SIGINT, signal.SIG_DFL)
     with _running(losses, dataset, on_step) as given:
-        try:
-            sys.exit(torch.ops.oasis.train_main([os.fsencode(word) for word in sys.argv], *given))
-        except torch.OutOfMemoryError:
-            traceback.print_exc()
-            sys.exit(4)  # the program's exit code for a lack of memory
+        exit_with(torch.ops.oasis.train_main, *given)

@@ -88,7 +88,7 @@ class References(unittest.TestCase):
         for block in Page(ROOT / "docs/changing-the-recipe.md").blocks:
             files = {"cpp": "main.cpp", "cmake": "CMakeLists.txt", "python": "../python/motion_blur.py"}
             name = files.get(block.language, block.file_name)
-            if name is None or (block.language == "yaml" and not name.startswith("motion")):
+            if name is None or block.not_run or (block.language == "yaml" and not name.startswith("motion")):
                 continue
             lines = (line.partition(" # ")[0] for line in (example / name).read_text("utf-8").splitlines())
             self.assertEqual([line for line in block.code.splitlines() if line not in lines], [])

@@ -134,6 +134,21 @@ def test_operators_and_on_step_run_on_the_gpu_of_their_rank_and_the_vram_limit_i
     assert torch.cuda.get_per_process_memory_fraction(GPU) == pytest.approx(0.75)
 
 
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the trainer uses the CPU")
+@pytest.mark.usefixtures("training_inputs")
+def test_the_example_of_a_whole_method_gives_the_values_of_the_cpu() -> None:
+    dataset = example("paper.py")["MovingDiscs"]
+    scoring = write_test_set(), "evaluation.metrics=[flicker]"
+    settings = "adapter.name=mixer", "custom.size=64", "batch.global=1", *scoring
+    for output, device in (("cpu", "cpu"), ("gpu", str(GPU))):
+        train(f"output={output}", *settings, device=device, dataset=dataset)
+    for name in ("loss", "grad_norm", "evaluation/set/flicker"):
+        assert logged(name, "gpu") == pytest.approx(logged(name, "cpu"), rel=1e-3), name
+    lq = torch.rand(1, 3, 5, 16, 16)
+    found = ov.load("gpu/model", device=GPU)(lq.to(GPU)).cpu()
+    torch.testing.assert_close(found, ov.load("gpu/model")(lq), rtol=0, atol=1e-3)
+
+
 def test_the_pyiqa_helper_makes_its_gpu_the_current_one(monkeypatch: pytest.MonkeyPatch) -> None:
     pyiqa = SimpleNamespace(create_metric=lambda *_, **__: torch.cuda.current_device())
     configs = SimpleNamespace(DEFAULT_CONFIGS={"maclip": {"metric_opts": {"type": "MACLIP"}}})

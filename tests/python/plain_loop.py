@@ -25,17 +25,24 @@ def summed(value: Any) -> Any:
     return sum(value.values()) if isinstance(value, Mapping) else value
 
 
-def train_plainly(start: Path, losses: Mapping[str, Any], batches: list[list[Sample]], ranks: int) -> dict[str, Tensor]:
-    """Trains the projector, the DiT and the critics, with a pixel loss besides `losses`, and returns all tensors.
+def train_plainly(start: Path, parts: Mapping[str, Any], batches: list[list[Sample]], ranks: int) -> dict[str, Tensor]:
+    """Trains the projector, the DiT, the critics and the adapter, and returns all tensors.
+
+    `parts` has the losses besides the pixel loss, and may have an "adapter" without `after_block`.
 
     With two `ranks`, each sample of a batch belongs to one of them. As with DistributedDataParallel, both then start
     from the same buffers, and only the changes of rank 0 last.
     """
-    network, modules = ov.load(start), modules_of(losses)
+    network, modules = ov.load(start), modules_of(parts)
+    losses = dict(parts)
+    adapter = losses.pop("adapter", ov.Adapter())
+    if type(adapter).train is not nn.Module.train:  # Other adapters keep the modes that their constructor set.
+        adapter.train()
     network.decoder.requires_grad_(False)
     critics = [loss for loss in losses.values() if isinstance(loss, ov.Critic)]
     of_critics = [parameter for parameter in nn.ModuleList(critics).parameters() if parameter.requires_grad]
     trained = [(name, p) for name, p in network.named_parameters() if p.requires_grad] + [("", p) for p in of_critics]
+    trained += [(name, p) for name, p in adapter.named_parameters() if p.requires_grad]
     groups = [
         {"params": [p], "weight_decay": WEIGHT_DECAY * (p.dim() > 1 and "modulation" not in n)} for n, p in trained
     ]
@@ -47,11 +54,11 @@ def train_plainly(start: Path, losses: Mapping[str, Any], batches: list[list[Sam
             return (latent - network.restore(latent)) / SIGMA
 
     def backward(step: int, lq: Tensor, hq: Tensor, fraction: float) -> None:
-        lq_latent = network.project(lq)
-        latent = network.restore(lq_latent)
+        lq_latent = adapter.after_projector(network.project(lq), lq)
+        latent = adapter.after_step(network.restore(lq_latent), lq_latent)
         video = network.decode(latent, lq)
         inputs = ov.LossInputs(video, hq, lq, latent, None, lq_latent, [], step, True, velocity)  # type: ignore[arg-type]
-        modules.requires_grad_(False)
+        modules_of(losses).requires_grad_(False)
         values = [summed(getattr(loss, "model_loss", loss)(inputs)) for loss in losses.values()]
         total = F.mse_loss(video, hq) + sum(values)
         torch.autograd.backward(fraction * total)
@@ -64,7 +71,7 @@ def train_plainly(start: Path, losses: Mapping[str, Any], batches: list[list[Sam
     def swap_buffers(values: list[Tensor]) -> list[Tensor]:
         current = [buffer.clone() for buffer in modules.buffers()]
         for buffer, value in zip(modules.buffers(), values, strict=True):
-            buffer.copy_(value)
+            buffer.data = value.clone()
         return current
 
     for step, (first, second) in enumerate(batches):

@@ -91,12 +91,17 @@ def read_safetensors(path: Path) -> dict[str, Tensor]:
     }
 
 
-def manual_blocks() -> list[Any]:
-    """Returns the code blocks of docs/python.md."""
+def manual_block(page: str, text: str) -> str:
+    """Returns the first code block of a page in docs/ that contains `text`."""
+    return next(str(block.code) for block in manual_blocks(page) if text in block.code)
+
+
+def manual_blocks(page: str) -> list[Any]:
+    """Returns the code blocks of a page in docs/."""
     sys.path.append(str(ROOT / "tests/docs"))
     from manual import Page
 
-    return Page(ROOT / "docs/python.md").blocks
+    return Page(ROOT / "docs" / page).blocks
 
 
 def run_examples(*, with_diffusers: bool) -> dict[str, object]:
@@ -104,7 +109,7 @@ def run_examples(*, with_diffusers: bool) -> dict[str, object]:
     (Path.cwd() / "runs/stage2").mkdir(parents=True)
     (Path.cwd() / "runs/stage2/model").symlink_to(ROOT / "models/oasis-tiny")
     variables: dict[str, object] = {}
-    for block in manual_blocks():
+    for block in manual_blocks("python.md"):
         if block.not_run and not (with_diffusers and "diffusers" in block.not_run):
             continue
         if block.language == "python":

@@ -1,4 +1,4 @@
-"""Each habit of habits.py has the same effect in the trainer as in the loop of plain_loop.py."""
+"""Each habit of habits.py and adapter_habits.py has the same effect in the trainer as in the loop of plain_loop.py."""
 
 import dataclasses
 import multiprocessing
@@ -17,6 +17,7 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
+from adapter_habits import ADAPTER_HABITS
 from habits import HABITS
 from plain_loop import EPS, LR, WEIGHT_DECAY, Sample, modules_of, train_plainly
 from support import ROOT, run
@@ -78,15 +79,21 @@ def setup(training_folder: Path, tmp_path_factory: pytest.TempPathFactory) -> It
     shutil.rmtree(folder)
 
 
-def make_losses(habit: str) -> dict[str, Any]:
+def make_parts(habit: str) -> dict[str, Any]:
     torch.manual_seed(1)
-    return HABITS[habit]()
+    return HABITS[habit]() if habit in HABITS else {"adapter": ADAPTER_HABITS[habit]()}
+
+
+def register_adapter(habit: str) -> None:
+    ov.register_adapter("habit", lambda *_: make_parts(habit)["adapter"])
 
 
 def train_rank(config: Path, output: Path, habit: str, environment: dict[str, str]) -> None:
     os.environ.update(environment)
-    losses = make_losses(habit)
-    ov.train(config, [f"output={output}"], "cpu", lambda _: losses, resume=True)
+    register_adapter(habit)
+    losses = make_parts(habit)
+    adapter = ["adapter.name=habit"] if losses.pop("adapter", None) else []
+    ov.train(config, [f"output={output}", *adapter], "cpu", lambda _: losses, resume=True)
     torch.save(modules_of(losses).state_dict(), output / f"losses-{environment.get('RANK', 0)}.pt")
 
 
@@ -104,6 +111,7 @@ def train(setup: Setup, output: Path, habit: str, ranks: int) -> dict[str, Tenso
         errors = [future.exception() for future in started]
         assert errors == [None, None]
     of_losses: dict[str, Tensor] = torch.load(output / f"losses-{ranks - 1}.pt")
+    register_adapter(habit)
     return ov.load(output / "model").state_dict() | of_losses
 
 
@@ -115,10 +123,10 @@ def output(tmp_path: Path) -> Iterator[Path]:
 
 @pytest.mark.filterwarnings("ignore:None of the inputs have requires_grad")
 @pytest.mark.parametrize("ranks", [1, 2])
-@pytest.mark.parametrize("habit", HABITS)
+@pytest.mark.parametrize("habit", [*HABITS, *ADAPTER_HABITS])
 def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, output: Path, habit: str, ranks: int) -> None:
-    start = setup.weights | modules_of(make_losses(habit)).state_dict()
-    expected = train_plainly(setup.start, make_losses(habit), setup.batches, ranks)
+    start = setup.weights | modules_of(make_parts(habit)).state_dict()
+    expected = train_plainly(setup.start, make_parts(habit), setup.batches, ranks)
     found = train(setup, output, habit, ranks)
     assert found.keys() == expected.keys()
     wrong = {}

@@ -1,5 +1,6 @@
 """Tests of scripts that call `ov.train_main`. Each process imports torch, so the tests start few of them."""
 
+import functools
 import json
 import shlex
 import signal
@@ -11,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from small_run import EXAMPLES, SHORT, command, logged, run_script, weights, write_pipeline
-from support import manual_blocks, run
+from support import manual_block, run
 
 pytestmark = pytest.mark.usefixtures("training_inputs")
 
@@ -156,9 +157,7 @@ def test_the_degradation_example_draws_a_preview() -> None:
 
 
 def test_the_script_of_the_manual_trains() -> None:
-    def block(text: str) -> str:
-        return next(str(block.code) for block in manual_blocks() if text in block.code)
-
+    block = functools.partial(manual_block, "python-training.md")
     Path("train.py").write_text(block("def grain"))
     Path("grain.yaml").write_text(block("# grain.yaml"))
     _, *words = shlex.split(block("python train.py"))

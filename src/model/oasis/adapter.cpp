@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <exception>
 #include <map>
 #include <mutex>
 #include <utility>
@@ -34,9 +35,9 @@ AdapterFactory find_adapter(const std::string& name, const config::ConfigNode& r
   std::string known;
   for (const auto& item : registry.factories) known += (known.empty() ? "" : ", ") + item.first;
   root.fail(root.has("adapter") ? "adapter" : "start",
-            fmt::format("the adapter '{}' is not registered in this program, which has {}: use a "
-                        "C++ program that calls model::register_adapter for it, as "
-                        "examples/adapter does",
+            fmt::format("the adapter '{}' is not registered in this program, which has {}: use "
+                        "the Python script or C++ program that calls register_adapter for it, as "
+                        "examples/python/paper.py and examples/adapter do",
                         name, known.empty() ? "none" : known));
 }
 
@@ -66,7 +67,8 @@ at::Tensor with_place_in_errors(const HookPlace& place,
                    error.backtrace());
 } catch (const std::exception& error) {
   if (is_out_of_memory(error)) throw;
-  throw Error(fmt::format("{}: {}", describe_place(place), error.what()));
+  // The nested exception lets a Python adapter's error keep its type and traceback.
+  std::throw_with_nested(Error(fmt::format("{}: {}", describe_place(place), error.what())));
 }
 
 /// Whether anything but the caller's `result` and `input` may refer to the memory of `result`.

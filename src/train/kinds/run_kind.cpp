@@ -48,7 +48,8 @@ void RunKind::explain_use(const TrainConfig& /*config*/, const std::string& mode
 
 void explain_use_in_program(const std::string& model) {
   log::info(
-      "to run this model, pass --model {} to this program's cli::infer_main or cli::eval_main",
+      "to run this model, pass --model {} to this program's infer or eval (ov.main in Python, "
+      "cli::infer_main or cli::eval_main in C++)",
       model);
 }
 

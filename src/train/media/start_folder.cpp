@@ -131,11 +131,11 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
   return map;
 }
 
-/// Whether a run without a checkpoint routes on samples that a user's code makes or degrades. That
-/// code may have changed since an earlier attempt saved its head map.
+/// Whether a run without a checkpoint routes through an adapter, or on samples that a user's code
+/// makes or degrades. That code may have changed since an earlier attempt saved its head map.
 bool routes_through_user_code(const TrainConfig& config) {
   if (!CheckpointFolder(config.output).steps().empty()) return false;
-  if (config.supplied.samples) return true;
+  if (config.supplied.samples || !describe_start(config).adapter.empty()) return true;
   const auto pipeline = make_pipeline(config);
   return pipeline && has_registered_operator(pipeline->options()) && !index_with_videos(config);
 }

@@ -1,0 +1,130 @@
+#include "python_adapter.h"
+
+#include <ATen/core/ivalue.h>
+#include <c10/core/InferenceMode.h>
+#include <torch/library.h>
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "arguments.h"
+#include "callbacks.h"
+#include "config/settings_section.h"
+#include "core/files/program_hash.h"
+#include "model/oasis/adapter.h"
+
+namespace oasis::python {
+namespace {
+
+/// Returns the module below `root` that holds the tensor with the dotted `name`, and the tensor's
+/// own name. Adds the modules that are missing.
+std::pair<torch::nn::Module*, std::string> owner_of(torch::nn::Module& root,
+                                                    const std::string& name) {
+  const std::size_t dot = name.find('.');
+  if (dot == std::string::npos) return {&root, name};
+  const std::string child = name.substr(0, dot);
+  if (!root.named_children().contains(child)) {
+    root.register_module(child, std::make_shared<torch::nn::Module>());
+  }
+  return owner_of(*root.named_children()[child], name.substr(dot + 1));
+}
+
+std::vector<std::int64_t> sides_of(const TokenGrid& grid) {
+  return {grid.frames, grid.rows, grid.cols};
+}
+
+c10::Dict<std::string, std::int64_t> sizes_of(const model::WanDitConfig& dit) {
+  c10::Dict<std::string, std::int64_t> sizes;
+  sizes.insert("dim", dit.dim);
+  sizes.insert("layers", dit.layers);
+  sizes.insert("num_heads", dit.num_heads);
+  sizes.insert("head_dim", dit.head_dim());
+  sizes.insert("ffn_dim", dit.ffn_dim);
+  sizes.insert("freq_dim", dit.freq_dim);
+  sizes.insert("text_dim", dit.text_dim);
+  sizes.insert("in_channels", dit.in_channels);
+  sizes.insert("out_channels", dit.out_channels);
+  return sizes;
+}
+
+std::shared_ptr<model::Adapter> create_adapter(const std::string& name,
+                                               const SettingsReader& settings,
+                                               const model::WanDitConfig& dit) {
+  const c10::InferenceMode ordinary_tensors(false);  // This also enables gradients.
+  const auto& section = dynamic_cast<const config::SettingsSection<>&>(settings);
+  const auto created = call_python("create_adapter", {name, section.json_sources(), sizes_of(dit)});
+  for (const auto& entry : created.back().toGenericDict()) {
+    section.count_as_read(entry.key().toStringRef(), entry.value().toStringRef());
+  }
+  return std::make_shared<PythonAdapter>(created);
+}
+
+/// Python looks the name up at each use, so registering it again only changes its hash.
+void register_python_adapter(const std::string& name, const std::string& file_hash) {
+  if (!model::is_registered_adapter(name)) {
+    read_argument("name", [&name] {
+      model::register_adapter(name, [name](const auto& settings, const auto& dit) {
+        return create_adapter(name, settings, dit);
+      });
+    });
+  }
+  add_to_program_hash(name, file_hash);
+}
+
+}  // namespace
+
+PythonAdapter::PythonAdapter(const torch::jit::Stack& created) : handle_(created[0].toTensor()) {
+  for (const c10::IValue& hook : created[1].toListRef()) {
+    overridden_hooks_.insert(hook.toStringRef());
+  }
+  for (const auto& entry : created[2].toGenericDict()) {
+    const auto [owner, name] = owner_of(*this, entry.key().toStringRef());
+    const at::Tensor& parameter = entry.value().toTensor();
+    owner->register_parameter(name, parameter, parameter.requires_grad());
+  }
+  for (const auto& entry : created[3].toGenericDict()) {
+    const auto [owner, name] = owner_of(*this, entry.key().toStringRef());
+    owner->register_buffer(name, entry.value().toTensor());
+  }
+}
+
+at::Tensor PythonAdapter::run_on_latent(const std::string& hook, const at::Tensor& latent,
+                                        const at::Tensor& other) const {
+  if (!overridden_hooks_.contains(hook)) return latent;
+  return call_python("adapter_latent", {handle_, hook, latent, other})[0].toTensor();
+}
+
+at::Tensor PythonAdapter::after_projector(const at::Tensor& z_l, const at::Tensor& lq) {
+  return run_on_latent("after_projector", z_l, lq);
+}
+
+at::Tensor PythonAdapter::after_block(const at::Tensor& tokens, std::int64_t block,
+                                      const TokenGrid& grid) {
+  if (!overridden_hooks_.contains("after_block")) return tokens;
+  return call_python("adapter_tokens", {handle_, tokens, block, sides_of(grid)})[0].toTensor();
+}
+
+at::Tensor PythonAdapter::after_step(const at::Tensor& z_h, const at::Tensor& z_l) {
+  return run_on_latent("after_step", z_h, z_l);
+}
+
+std::int64_t PythonAdapter::activation_bytes(const TokenGrid& grid, bool with_gradients) const {
+  return call_python("adapter_bytes", {handle_, sides_of(grid), with_gradients})[0].toInt();
+}
+
+void PythonAdapter::train(bool on) {
+  Adapter::train(on);
+  call_python("set_adapter_mode", {handle_, on});
+}
+
+void PythonAdapter::to(c10::Device device, bool /*non_blocking*/) {
+  const c10::InferenceMode ordinary_tensors(false);
+  call_python("move_adapter", {handle_, device});
+}
+
+TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.def("register_adapter(str name, str file_hash) -> ()", &register_python_adapter);
+}
+
+}  // namespace oasis::python

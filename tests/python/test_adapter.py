@@ -1,0 +1,136 @@
+"""Adapters that are written in Python. test_habits.py compares their training with a plain loop."""
+
+import copy
+import gc
+import random
+import weakref
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pytest
+import torch
+from torch import Tensor, nn
+
+import oasis_vsr as ov
+from small_run import logged, train, weights, write_test_set
+from support import read_safetensors, shell
+
+pytestmark = pytest.mark.usefixtures("training_inputs")
+SELECT = "adapter.name=probe"
+
+
+class Probe(ov.Adapter):
+    """Has trained, frozen and running state, and in training draws from all three generators."""
+
+    def __init__(self, settings: Mapping[str, Any], dit: ov.DitSizes) -> None:
+        super().__init__()
+        self.gain = settings.get("mixer", {}).get("gain", 0.1)
+        self.mixer = nn.Linear(dit.dim, dit.dim)
+        self.norm = nn.BatchNorm3d(dit.in_channels)
+        self.offset = nn.Parameter(torch.tensor(np.random.rand() / 10), requires_grad=False)
+
+    def after_block(self, tokens: Tensor, block: int, grid: ov.TokenGrid) -> Tensor:
+        noise = random.random() + np.random.rand() + torch.rand(()).item() if self.training else 1
+        mixed: Tensor = self.mixer(tokens).unflatten(1, grid).roll(1, dims=3).flatten(1, 3)
+        return tokens + self.gain * noise * mixed
+
+    def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+        normalised: Tensor = self.norm(z_l)
+        return z_h + self.offset * normalised
+
+
+@pytest.fixture(autouse=True)
+def _registered() -> None:
+    ov.register_adapter("probe", Probe)
+
+
+def test_a_run_with_lora_an_ema_and_scores_resumes_exactly() -> None:
+    settings = SELECT, "train.parts=dit", "lora.rank=2", "optimizer.ema=0.9"
+    train(*settings, "output=whole", "train.steps=3")
+    scored = *settings, write_test_set(), "train.validate_every=1"
+    train(*scored, "train.steps=1")
+    train(*scored, "train.steps=3", resume=True)
+    assert "adapter_ema.safetensors" in weights()
+    assert weights() == weights("whole")
+    assert sorted(logged("evaluation/set/psnr_rgb"))[-3:] == [1, 2, 3]
+
+
+def test_the_model_stores_the_settings_that_were_read_and_a_later_stage_inherits_them() -> None:
+    seen: list[list[Any]] = []
+
+    def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
+        values = settings["label"], settings.get("sizes", (1, 2)), settings.get("on", False), settings.get("x", "off")
+        seen.append([*values, settings.get("activation", nn.GELU)])
+        return Probe(settings, dit)
+
+    ov.register_adapter("probe", make)
+    first = train(SELECT, 'adapter.label="12"', "adapter.mixer.gain=0.5", "train.steps=1").model
+    second = train(f"start={first}", "output=second", "adapter.on=true", "train.steps=1", "train.parts=adapter").model
+    assert ov.load(second).adapter.gain == 0.5
+    assert seen[-1] == ["12", [1, 2], True, "off", nn.GELU]
+    with pytest.raises(ValueError, match=r"unknown key 'adapter\.mixer\.gian'; did you mean 'gain'"):
+        train(SELECT, "adapter.label=a", "adapter.mixer.gian=0.5", "output=other")
+    with pytest.raises(KeyError, match=r"the configuration has no adapter\.label"):
+        train(SELECT, "output=other")
+
+
+def test_a_loaded_network_runs_copies_and_saves_its_adapter() -> None:
+    model = train(SELECT).model
+    network, lq = ov.load(model), torch.rand(1, 3, 5, 16, 16) * 2 - 1
+    adapter = network.adapter
+    assert isinstance(adapter, Probe)
+    assert (adapter.training, adapter.mixer.weight.requires_grad, adapter.offset.requires_grad) == (False, True, False)
+    assert adapter.norm.num_batches_tracked == 4  # two steps of two micro-batches
+
+    adapter.norm.running_mean = torch.ones_like(adapter.norm.weight)
+    adapter.mixer.weight.data.mul_(2)
+    network.save("changed")
+    stored = read_safetensors(Path("changed/adapter.safetensors"))
+    torch.testing.assert_close(stored, dict(adapter.state_dict()), rtol=0, atol=0)
+    assert ov.load("changed")(lq).equal(network(lq))
+    assert copy.deepcopy(network)(lq).equal(network(lq))
+    assert not ov.load(model)(lq).equal(network(lq))
+
+    alive = weakref.ref(adapter)
+    del adapter, network
+    gc.collect()
+    assert alive() is None
+
+
+def test_upscaling_uses_the_latest_registration_and_keeps_an_exception() -> None:
+    class Failing(Probe):
+        def after_projector(self, z_l: Tensor, lq: Tensor) -> Tensor:
+            raise LookupError(f"{list(lq.shape)} in mode {self.training}")
+
+    model, lq = train(SELECT, "train.steps=1").model, torch.rand(5, 3, 16, 16)
+    earlier = ov.Upscaler(model)
+    ov.register_adapter("probe", Failing)
+    with pytest.raises(LookupError, match=r"\[1, 3, 5, 16, 16\] in mode False"):
+        ov.upscale(lq, model)
+    with pytest.raises(LookupError, match="in mode True"):
+        train(SELECT, "output=other")
+    assert earlier(lq).shape == (5, 3, 64, 64)
+    assert "the Python script or C++ program that calls register_adapter" in shell(
+        f"oasis-infer clip.mkv out.mkv --model {model}", status=2
+    )
+
+
+def test_hooks_that_are_not_overridden_are_not_called(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ov.Adapter, "after_projector", lambda *_: pytest.fail("the default hook was called"))
+    assert train(SELECT, "train.steps=1").step == 1
+
+
+@pytest.mark.parametrize(
+    ("hook", "message"),
+    [
+        (lambda self, z_l, lq: None, "after_projector of adapter 'probe' must return a tensor, not NoneType"),
+        (lambda self, z_l, lq: lq, r"adapter 'probe', after_projector must return \[1, "),
+        (lambda self, z_l, lq: self.norm.running_mean.resize_(1) + z_l, "'norm.running_mean' .* must keep its shape"),
+    ],
+)
+def test_a_mistake_in_a_hook_is_named(hook: Any, message: str) -> None:
+    ov.register_adapter("probe", type("Wrong", (Probe,), {"after_projector": hook}))
+    with pytest.raises((TypeError, ValueError, RuntimeError), match=message):
+        train(SELECT)
