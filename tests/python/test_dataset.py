@@ -22,8 +22,9 @@ from torch.utils.data import ChainDataset, DataLoader, Dataset
 
 import oasis_vsr as ov
 from habits import DATASET_HABITS, clips
-from small_run import train, weights, write_pipeline
+from small_run import logged, train, weights, write_pipeline, write_test_set
 from support import read_clip, read_safetensors, run
+from test_adapter import SELECT, Probe
 
 pytestmark = pytest.mark.usefixtures("training_inputs")
 Pair = tuple[Tensor, Tensor]
@@ -234,6 +235,8 @@ def run_rank(environment: dict[str, str], options: tuple[str, ...], functions: d
     os.environ.update(environment)
     sys.argv = [__file__, "--config=config.yaml", "--device=cpu", *options]
     sys.modules["__main__"].__file__ = __file__
+    ov.register_adapter("probe", Probe)
+    ov.register_metric("grainy", lambda x: x.mean() + np.random.rand(), higher_is_better=True, needs_reference=False)
     ov.train_main(**functions)
 
 
@@ -274,7 +277,9 @@ def is_running(pid: str) -> bool:
 
 @pytest.mark.parametrize(("ranks", "workers"), [(1, 3), (2, 1)])
 def test_a_run_resumes_exactly_after_sigterm_and_sigkill_and_leaves_no_worker(ranks: int, workers: int) -> None:
-    options = "--resume", "--set=train.steps=5", "--set=train.save_every=3", "--set=batch.global=4"
+    settings = SELECT, write_test_set(), "evaluation.metrics=[grainy]", "train.validate_every=2"
+    settings_of_steps = "train.steps=5", "train.save_every=3", "batch.global=4"
+    options = "--resume", *(f"--set={setting}" for setting in (*settings, *settings_of_steps))
     loader = f"--set=data.threads={workers}", f"--set=data.ahead={workers}"
     for code in (143, -signal.SIGKILL):
         assert run_main(*options, *loader, ranks=ranks, dataset=noise, on_step=interrupt) == {code}
@@ -288,6 +293,7 @@ def test_a_run_resumes_exactly_after_sigterm_and_sigkill_and_leaves_no_worker(ra
     assert run_main(*options, *loader, ranks=ranks, dataset=noise) == {0}
     assert run_main(*options, "--out=whole", f"--set=data.threads={4 - workers}", ranks=ranks, dataset=noise) == {0}
     assert weights() == weights("whole")
+    assert logged("evaluation/set/grainy") == logged("evaluation/set/grainy", "whole") != {}
     assert Path("run/script.py").read_text() == Path(__file__).read_text()
 
 
