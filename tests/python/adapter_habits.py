@@ -37,32 +37,32 @@ class Branch(ov.Adapter):
         return z_h.lerp(z_l, self.gate)
 
 
-class AssignedBuffer(Branch):
+class AssignedBuffer(nn.Module):
     """Uses a running mean, and then replaces it instead of updating it in place."""
 
     scale: Tensor
 
     def __init__(self) -> None:
-        super().__init__(conv())
+        super().__init__()
         self.register_buffer("scale", torch.ones(()))
 
-    def forward(self, x: Tensor) -> Any:
-        result = self.layers(x) * self.scale
+    def forward(self, x: Tensor) -> Tensor:
+        result = x * self.scale
         self.scale = self.scale.lerp(x.detach().std(), 0.5)
         return result
 
 
-class GrowingCache(Branch):
+class GrowingCache(nn.Module):
     ramp: Tensor
 
     def __init__(self) -> None:
-        super().__init__(conv())
+        super().__init__()
         self.register_buffer("ramp", torch.empty(0), persistent=False)
 
-    def forward(self, x: Tensor) -> Any:
+    def forward(self, x: Tensor) -> Tensor:
         if len(self.ramp) != x.size(-1):
             self.ramp = torch.linspace(0, 1, x.size(-1))
-        return self.layers(x) * self.ramp
+        return x * self.ramp
 
 
 class OverridingTrain(Branch):
@@ -77,38 +77,33 @@ class OverridingTrain(Branch):
         return self
 
 
-class InPlace(Branch):
+class AutocastAndInPlace(Branch):
+    def forward(self, x: Tensor) -> Any:
+        with torch.autocast("cpu", torch.bfloat16):
+            return self.layers(x).float()
+
     def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
         z_h += self.gate * z_l
         return z_h
 
 
-class Autocast(Branch):
-    def forward(self, x: Tensor) -> Any:
-        with torch.autocast("cpu", torch.bfloat16):
-            return self.layers(x).float()
+def with_state() -> ov.Adapter:
+    normalised = spectral_norm(conv()), weight_norm(conv())
+    return Branch(nn.BatchNorm3d(4), backbone(), *normalised, AssignedBuffer(), GrowingCache())
 
 
-def with_tied_and_unused_layers() -> ov.Adapter:
-    layer = conv()
-    adapter = Branch(layer, nn.GELU(), layer)
+def with_tied_unused_and_checkpointed_layers() -> ov.Adapter:
+    tied = conv()
+    checkpointed = (Checkpointed(reentrant, nn.Sequential(conv(), conv(), nn.GELU())) for reentrant in (False, True))
+    adapter = Branch(tied, nn.GELU(), tied, *checkpointed)
     adapter.spare = conv()
     return adapter
 
 
-def checkpointed() -> ov.Adapter:
-    return Branch(*(Checkpointed(reentrant, nn.Sequential(conv(), conv(), nn.GELU())) for reentrant in (False, True)))
-
-
+# A row takes several seconds, so habits that cannot hide each other share one.
 ADAPTER_HABITS: dict[str, Callable[[], ov.Adapter]] = {
-    "adapter_with_batch_norm": lambda: Branch(nn.BatchNorm3d(4), conv()),
-    "adapter_with_frozen_backbone": lambda: Branch(backbone(), conv()),
+    "adapter_with_state": with_state,
     "adapter_that_overrides_train": OverridingTrain,
-    "adapter_that_assigns_a_buffer": AssignedBuffer,
-    "adapter_with_a_cache": GrowingCache,
-    "adapter_with_parametrisations": lambda: Branch(spectral_norm(conv()), weight_norm(conv())),
-    "adapter_with_tied_and_unused_layers": with_tied_and_unused_layers,
-    "adapter_with_checkpoints": checkpointed,
-    "adapter_that_works_in_place": lambda: InPlace(conv()),
-    "adapter_with_autocast": lambda: Autocast(conv()),
+    "adapter_with_tied_unused_and_checkpointed_layers": with_tied_unused_and_checkpointed_layers,
+    "adapter_with_autocast_and_work_in_place": lambda: AutocastAndInPlace(conv()),
 }
