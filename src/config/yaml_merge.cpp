@@ -66,7 +66,8 @@ void rename_rate_to_lr(YamlValue& root) {
   } else if (lr->origin.source == rate->origin.source) {
     lr->origin.fail("'optimizer.lr' is another spelling of 'optimizer.rate'; keep one of them");
   } else {
-    *lr->value = *rate->value;  // An override has set the rate.
+    // `lr` is from the configuration, and `rate` from a later `--set`, which takes priority.
+    *lr->value = *rate->value;
   }
   keys.remove("rate");
 }

@@ -18,10 +18,12 @@ class InterruptScope {
   bool defers_ = false;  ///< whether it was opened during a `GracefulStop`
 };
 
-/// Marks work that finishes its step and saves before it stops, such as a training run inside
-/// Python. While one exists, `work_step` does not throw. The user's code may call the library again
-/// during that work, so a new `InterruptScope` then leaves the signal pending, and keeps
-/// `throw_if_interrupted` from throwing until the scope ends. Defined in interrupt.cpp.
+/// Keeps Ctrl-C from aborting a training step, so that the run can finish the step and save.
+///
+/// While a `GracefulStop` exists, `work_step` does not throw. A user's loss may also call the
+/// library, as with `ov.upscale`, which opens an `InterruptScope`. Inside such a scope,
+/// `throw_if_interrupted` does not throw either, and the signal stays pending for the trainer.
+/// Defined in interrupt.cpp.
 class GracefulStop {
  public:
   GracefulStop();

@@ -272,7 +272,8 @@ Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& 
     if (!share.problem.empty() || set.clips.empty()) continue;
     const std::filesystem::path folder = folder_of(round) / set.name;
     rename_earlier_clips(set, folder);
-    // `upscale` refuses to replace a damaged clip, since it cannot tell who wrote that.
+    // An earlier round may have left a damaged clip. `upscale` would take it for a user's file, and
+    // refuse to replace it.
     delete_outputs(set, folder);
     share.problem = problem_of([&] {
       if (!upscaler) upscaler.emplace(make_model(), job_.model, options);
