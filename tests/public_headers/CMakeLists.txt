@@ -15,13 +15,8 @@ if(NOT code)
   message(FATAL_ERROR "docs/library.md has no C++ code")
 endif()
 file(WRITE ${PROJECT_BINARY_DIR}/library_page.cpp "${code}")
-file(READ ${PROJECT_SOURCE_DIR}/../../README.md page)
-if(NOT page MATCHES "```cpp\n([^`]*)```")
-  message(FATAL_ERROR "README.md has no C++ code")
-endif()
-file(WRITE ${PROJECT_BINARY_DIR}/readme.cpp "${CMAKE_MATCH_1}")
 file(GLOB_RECURSE files ${include}/oasis/*.h)
-list(APPEND files ${PROJECT_BINARY_DIR}/library_page.cpp ${PROJECT_BINARY_DIR}/readme.cpp)
+list(APPEND files ${PROJECT_BINARY_DIR}/library_page.cpp)
 
 # Parsing LibTorch takes most of the time, so the files share a few units. None sees a declaration that it would not see
 # alone: a file joins a unit only if it includes all of the unit's external headers anyway, and it gets its own copy of

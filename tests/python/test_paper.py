@@ -65,3 +65,14 @@ def test_the_projector_in_the_manual_trains_and_upscales() -> None:
     assert read_safetensors(Path("run/model/adapter.safetensors"))["out"].any()
     paper("infer clip.mkv out.mkv --model run/model --frames 0:5")
     assert Path("out.mkv").exists()
+
+
+def test_the_readme_trains_with_a_loss_and_writes_its_table() -> None:
+    write_test_set()
+    small = '"train.steps": 1, "data": {"train": "clip.mkv", "frames": 5, "width": 64, "height": 64}'
+    code = manual_block("../README.md", "ov.train").replace('"train.steps": 40', small).replace("samples/test", "set")
+    exec(code, {})
+    assert logged("loss/spectrum", "runs/ours-2")[1] > 0
+    run("bash", "-c", manual_block("../README.md", "--compare"))
+    header = Path("table.md").read_text(encoding="utf-8").splitlines()[0]
+    assert header in (EXAMPLES / "../../README.md").read_text(encoding="utf-8")
