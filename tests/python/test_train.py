@@ -62,6 +62,8 @@ def test_a_run_keeps_the_script_of_each_step_outside_its_models(monkeypatch: pyt
         train(f"train.steps={steps}", resume=resume)
 
     monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
+    Path("run").mkdir()
+    Path("run/script.py").write_text("the user's")
     go("first", 1)
     go("first", 2)
     go("edited", 3)
@@ -71,7 +73,11 @@ def test_a_run_keeps_the_script_of_each_step_outside_its_models(monkeypatch: pyt
         go("refused", 4, resume=False)
     run("oasis-convert", "export", "--to", "diffusers", "--model", "run/model", "--out", "exported")
     copies = {str(path): path.read_text() for path in Path().glob("*/**/*.py")}
-    assert copies == {"run/script-before-2.py": "first", "run/script.py": "edited"}
+    assert copies == {
+        "run/script-before-0.py": "the user's",
+        "run/script-before-2.py": "first",
+        "run/script.py": "edited",
+    }
 
     monkeypatch.delattr(sys.modules["__main__"], "__file__")  # as in a notebook
     train("output=notebook")

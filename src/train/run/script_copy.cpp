@@ -14,12 +14,20 @@ namespace oasis::train {
 void keep_script(const TrainConfig& config, const std::string& text) try {
   const auto saved = CheckpointFolder(config.output).steps();
   const std::int64_t step = saved.empty() ? 0 : saved.back();
-  if (text.empty() || step >= config.steps) return;
+  if (text.empty()) return;
   const std::filesystem::path copy = config.output / "script.py";
   std::ostringstream before;
   before << std::ifstream(copy).rdbuf();
   if (before.str() == text) return;
-  if (step > 0 && exists(copy)) std::filesystem::rename(copy, unused_name(copy, step));
+  if (step >= config.steps) {
+    if (!exists(copy) || config.adapter.empty()) return;
+    log::warn(
+        "the script has changed since it trained the run: any new scores use the edited "
+        "adapter, and not that of {}",
+        copy.string());
+    return;
+  }
+  if (exists(copy)) std::filesystem::rename(copy, unused_name(copy, step));
   write_file(copy, text);
 } catch (const std::exception& error) {
   // A full disk must not end the run here, before it can make room for a checkpoint.

@@ -7,8 +7,8 @@
 namespace oasis::train {
 
 /// Saves `text`, the source of the Python script that runs the training, as `<output>/script.py`.
-/// If the run resumes at step N with another text, the earlier copy becomes `script-before-N.py`.
-/// Does nothing if `text` is empty, or no step is left. Rank 0 calls it just before it trains.
+/// If the run begins or resumes at step N, a file with another text becomes `script-before-N.py`.
+/// Writes nothing if `text` is empty, or no step is left. Rank 0 calls it just before it trains.
 void keep_script(const TrainConfig& config, const std::string& text);
 
 }  // namespace oasis::train
