@@ -6,6 +6,7 @@ from typing import Any
 import torch
 from torch import Tensor, nn
 from torch.nn.utils.parametrizations import spectral_norm, weight_norm
+from torch.utils.checkpoint import checkpoint
 
 import oasis_vsr as ov
 from habits import Checkpointed
@@ -87,6 +88,19 @@ class AutocastAndInPlace(Branch):
         return z_h
 
 
+class RepeatedCheckpoint(ov.Adapter):
+    """Its parameter fills a gradient bucket, and gets its gradient in two parts."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.table = nn.Parameter(torch.full((7 << 20,), 0.9))
+
+    def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+        for _ in range(2):
+            z_h = checkpoint(lambda z: self.table[0] * z, z_h, use_reentrant=True)
+        return z_h
+
+
 def with_state() -> ov.Adapter:
     normalised = spectral_norm(conv()), weight_norm(conv())
     return Branch(nn.BatchNorm3d(4), backbone(), *normalised, AssignedBuffer(), GrowingCache())
@@ -104,6 +118,7 @@ def with_tied_unused_and_checkpointed_layers() -> ov.Adapter:
 ADAPTER_HABITS: dict[str, Callable[[], ov.Adapter]] = {
     "adapter_with_state": with_state,
     "adapter_that_overrides_train": OverridingTrain,
+    "adapter_that_repeats_a_checkpoint": RepeatedCheckpoint,
     "adapter_with_tied_unused_and_checkpointed_layers": with_tied_unused_and_checkpointed_layers,
     "adapter_with_autocast_and_work_in_place": lambda: AutocastAndInPlace(conv()),
 }

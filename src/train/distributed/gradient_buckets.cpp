@@ -83,7 +83,7 @@ void GradientBuckets::take(std::size_t parameter, const at::Tensor& tensor) {
   Place& place = places_[parameter];
   if (place.bucket < next_ && comm_->world() > 1) {
     throw Error("a second gradient of '" + parameters_[parameter].first +
-                "' arrived after the first was sent to the other ranks: a model or adapter may "
+                "' arrived after the first was sent to the other ranks: a model may "
                 "use a parameter in only one backward pass, nested ones included");
   }
   place.values.add_(tensor.grad());

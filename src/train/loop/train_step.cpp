@@ -140,9 +140,10 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
   std::exception_ptr failure;
   model().set_training_mode(true);
   for (std::int64_t i = 0; i < count; ++i) {
-    // Reentrant gradient checkpointing in a custom loss delivers a parameter's gradient in parts,
-    // so no bucket is known to be complete before the backward pass ends.
-    gradients_.begin(i == 0, i + 1 == count && objective_.custom_terms().empty());
+    // Reentrant gradient checkpointing in a custom loss or an adapter delivers a parameter's
+    // gradient in parts, so no bucket is known to be complete before the backward pass ends.
+    const bool has_user_code = !objective_.custom_terms().empty() || !config_.adapter.empty();
+    gradients_.begin(i == 0, i + 1 == count && !has_user_code);
     std::vector<data::TrainingSample> samples(config_.micro_batch);
     try {
       for (data::TrainingSample& sample : samples) sample = loader_->next();
