@@ -116,7 +116,8 @@ class Network(nn.Module):
             "folder": self._native.folder(),
             "parameters": dict(self.named_parameters()),
             "buffers": dict(self.named_buffers()),
-            "training": {name: module.training for name, module in self.named_modules()},
+            "training": self.training,
+            "modes": {name: module.training for name, module in self.named_modules()},
         }
 
     def __setstate__(self, state: dict[str, Any]) -> None:
@@ -126,8 +127,9 @@ class Network(nn.Module):
             self._shared[name].requires_grad_(value.requires_grad)
         for name, buffer in self.named_buffers():
             buffer.data = state["buffers"][name]
-        for name, module in self.named_modules():
-            module.training = state["training"][name]
+        self.train(state["training"])
+        for name, training in state.get("modes", {}).items():  # A pickle of 0.15.0 has none.
+            self.get_submodule(name).training = training
 
     def _share(self, name: str, tensor: Tensor) -> None:
         *path, leaf = name.split(".")
