@@ -10,6 +10,7 @@ import queue
 import signal
 import sys
 import traceback
+import warnings
 from collections.abc import Mapping, Sequence
 from multiprocessing.connection import Connection
 from typing import Any, Protocol
@@ -22,6 +23,7 @@ from ._losses import seed_generators
 
 _LIBC = ctypes.CDLL(None)  # conda's Python has no os.memfd_create
 _MFD_CLOEXEC = _PR_SET_PDEATHSIG = 1
+_SLOW_ITEM_SECONDS = 60
 
 
 class Dataset(Protocol):
@@ -46,6 +48,8 @@ def _clips(item: Any, index: int) -> list[Tensor]:
         clips = list(reversed(item)) if isinstance(item, tuple | list) else [item]
     if len(clips) not in (1, 2):
         raise ValueError(f"item {index} of the dataset must be (lq, hq) or hq alone, but has {len(clips)} parts")
+    # torch refuses a flipped view of a NumPy array, but not its copy.
+    clips = [clip.copy() if hasattr(clip, "strides") else clip for clip in clips]
     clips = default_convert(clips)  # type: ignore[no-untyped-call]
     for name, clip in zip(("hq", "lq"), clips, strict=False):
         if not isinstance(clip, Tensor) or not (clip.is_floating_point() or clip.dtype == torch.uint8):
@@ -107,6 +111,8 @@ class _Worker:
     def load(self, index: int, seed: int) -> list[Tensor]:
         try:
             self._connection.send((index, seed))
+            if not self._connection.poll(_SLOW_ITEM_SECONDS):
+                warnings.warn(self._describe_wait(index), stacklevel=1)
             shapes, error, trace = self._connection.recv()
         except (EOFError, ConnectionError):
             self._failure = self._failure or f"a worker {self._describe_end(index)}"
@@ -114,6 +120,13 @@ class _Worker:
         if error is not None:
             raise error from RuntimeError(f"item {index} of the dataset failed in a worker:\n{trace}")
         return [clip.clone() for clip in self._shared(shapes)]
+
+    def _describe_wait(self, index: int) -> str:
+        return (
+            f"item {index} of the dataset has been loading for {_SLOW_ITEM_SECONDS} s. A library such as PyAV can hang "
+            "in a forked worker if this process has used it before: restart Python, and do not load an item before "
+            f"training. To end this run, kill the worker with kill -9 {self._process.pid}"
+        )
 
     def _describe_end(self, index: int) -> str:
         self._process.join()

@@ -70,6 +70,17 @@ def test_an_epoch_has_the_items_of_a_data_loader(habit: str) -> None:
     torch.testing.assert_close(found, expected)
 
 
+def test_a_slow_item_is_reported_and_may_be_a_flipped_numpy_view(monkeypatch: pytest.MonkeyPatch) -> None:
+    def load(index: int) -> Any:
+        time.sleep(0.05)
+        return HQ.numpy()[..., ::-1]
+
+    monkeypatch.setattr("oasis_vsr._dataset._SLOW_ITEM_SECONDS", 0)
+    with pytest.warns(UserWarning, match=r"item \d of the dataset has been loading"):
+        pairs = seen(lambda _: Items(load))
+    torch.testing.assert_close(pairs[0][1], HQ.flip(-1))
+
+
 def draw(index: int) -> Tensor:
     """A clip whose first four values are the index and a number from each generator."""
     hq = HQ.clone()
