@@ -104,8 +104,15 @@ class Ablate(ProgramTest):
         for source, target in (("hq", "set/hq"), ("lq", "set/lq"), ("train.mkv", "videos/train.mkv"), ("bin/oasis-train", "bin/mine")):
             (self.folder / source).rename(self.folder / target)
         (self.folder / "videos/leak.mkv").symlink_to("../set/hq/a.mkv")
-        done = self.script("ablation/mini/baseline+scored.yaml", "--program", "train.py", "--seeds", "2", "--threads", "1",
-                           *settings(*SETTINGS, "data.train=videos"))
+        arguments = ("ablation/mini/baseline+scored.yaml", "--program", "train.py", "--seeds", "2", "--threads", "1",
+                     *settings(*SETTINGS, "data.train=videos"))
+        done = self.script(*arguments)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stdout, r"\nset +scored +[\d.]+ ± ")
         self.assertEqual(done.stderr.count("1 clip left out of training"), 4)
+
+        first, second = sorted(self.folder.rglob("seed?/last"))
+        (first / "script.py").write_text("# an earlier version\n")
+        (second / "script.py").write_text((self.folder / "train.py").read_text())
+        done = self.script(*arguments)
+        self.assertEqual((done.returncode, done.stderr.count("the script has changed")), (0, 1), done.stderr)
