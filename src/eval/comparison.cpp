@@ -188,9 +188,11 @@ void note_infinite_scores(const std::vector<EvaluationResult>& methods,
       for (const auto& [key, score] : clip->scores) {
         if (!std::isinf(score)) continue;
         notes.push_back(fmt::format(
-            "{} of {} is infinite for {}, which has frames that equal the reference, such as black "
-            "ones: the difference leaves this clip out",
-            key, method.method, name));
+            "{} of {} is infinite for {}{}: the difference leaves this clip out", key,
+            method.method, name,
+            key.starts_with("psnr")
+                ? ", which has frames that equal the reference, such as black ones"
+                : ""));
       }
     }
     limit_notes(notes, first, "infinite scores of " + method.method);
