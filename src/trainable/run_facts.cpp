@@ -24,7 +24,11 @@ std::string ModelScore::code_hash(const std::string& name) const {
 }
 
 bool ModelScore::is_comparable(const ModelScore& other, const std::string& name) const {
-  return set.matches(other.set) && code_hash(name) == other.code_hash(name);
+  if (!set.matches(other.set)) return false;
+  if (code_hash(name) == other.code_hash(name)) return true;
+  if (!bicubic_values.contains(name) || !other.bicubic_values.contains(name)) return false;
+  const double own = bicubic_values.at(name);
+  return std::abs(own - other.bicubic_values.at(name)) <= 1e-4 * std::abs(own);
 }
 
 ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
@@ -64,7 +68,9 @@ void to_json(nlohmann::ordered_json& json, const ModelScore& score) {
   if (score.set.identity.empty()) return;
   json["set_identity"] = score.set.identity;
   json["values"] = score.values;
-  if (!score.code_hashes.empty()) json["code_hashes"] = score.code_hashes;
+  if (score.code_hashes.empty()) return;
+  json["code_hashes"] = score.code_hashes;
+  json["bicubic_values"] = score.bicubic_values;
 }
 
 void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
@@ -80,6 +86,7 @@ void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
   score.set = {number(json.at("bicubic_psnr")), number(json.at("bicubic_sharpness")),
                json.value("set_identity", "")};
   if (json.contains("code_hashes")) json.at("code_hashes").get_to(score.code_hashes);
+  if (json.contains("bicubic_values")) json.at("bicubic_values").get_to(score.bicubic_values);
   if (!json.contains("values")) return;
   for (const auto& item : json.at("values").items())
     score.values[item.key()] = number(item.value());

@@ -42,10 +42,14 @@ struct ModelScore {
   std::map<std::string, double> values = {};
   /// For those keys of `values` whose metric a user has registered, the hash of its code.
   std::map<std::string, std::string> code_hashes = {};
+  /// For the same keys, the finite scores of bicubic upscaling.
+  std::map<std::string, double> bicubic_values = {};
 
   /// Returns the hash of the metric `name`, or an empty string if it is not a user's.
   std::string code_hash(const std::string& name) const;
-  /// Whether both have measured the metric `name` on the same set, and with the same code.
+  /// Whether both have measured the metric `name` on the same set, and in the same way. Most
+  /// edits of a script leave its metric as it is, so other code counts as the same if it gives
+  /// bicubic the same score.
   bool is_comparable(const ModelScore& other, const std::string& name) const;
 
   /// Returns the score of the metric `name` with its usual sign, so LPIPS is positive.

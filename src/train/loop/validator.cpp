@@ -156,6 +156,10 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
           "step {}: the clips of {} or their settings have changed, so its earlier scores are not "
           "comparable",
           score.step, name);
+    } else if (history.latest && history.latest->values.contains(metric_) &&
+               !history.latest->is_comparable(score, metric_)) {
+      log::info("step {}: the metric of {} has changed, so its earlier scores are not comparable",
+                score.step, metric_);
     }
     history.add(score);
   }

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <exception>
 #include <iterator>
 #include <set>
@@ -375,7 +376,12 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
         const std::string name = score_name(set, column.key);
         const double value = score.values[name] = means.at(column.key);
         score.merits[name] = column.higher_is_better ? value : -value;
-        if (!column.code_hash.empty()) score.code_hashes[name] = column.code_hash;
+        if (column.code_hash.empty()) continue;
+        score.code_hashes[name] = column.code_hash;
+        const auto baseline = evaluator_->stored_baseline(kBicubicScores, set);
+        if (baseline && baseline->contains(column.key) && std::isfinite(baseline->at(column.key))) {
+          score.bicubic_values[name] = baseline->at(column.key);
+        }
       }
     }
     update_run_record(output_, [&set, &row = result.paper](RunRecord& run) {
