@@ -1,6 +1,6 @@
 """Adapters, the layers that a user adds to an OASIS model, written in Python."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import torch
@@ -9,7 +9,7 @@ from torch import Tensor, nn
 from ._adapter_settings import AdapterSettings
 from ._library import callback
 from ._losses import seed_generators
-from ._source_hash import file_hash
+from ._source_hash import registration_hash
 from ._training import is_training
 
 
@@ -67,6 +67,12 @@ _HOOKS = "after_projector", "after_block", "after_step"
 _ADAPTERS: dict[str, MakeAdapter] = {}
 
 
+def _subclasses(base: type) -> Iterator[type]:
+    for derived in type.__subclasses__(base):
+        yield derived
+        yield from _subclasses(derived)
+
+
 def register_adapter(name: str, adapter: MakeAdapter) -> None:
     """Lets this process train and run models whose `adapter.name` is `name`. Registering a name again replaces it.
 
@@ -78,7 +84,8 @@ def register_adapter(name: str, adapter: MakeAdapter) -> None:
     """
     if isinstance(adapter, nn.Module) or not callable(adapter):
         raise TypeError(f"adapter must be a subclass of ov.Adapter, not an instance of {type(adapter).__name__}")
-    torch.ops.oasis.register_adapter(name, file_hash(adapter))
+    # A function may return any of the adapter classes that are loaded, and a class may be derived from one.
+    torch.ops.oasis.register_adapter(name, registration_hash(adapter, *_subclasses(Adapter)))
     _ADAPTERS[name] = adapter
 
 
@@ -131,7 +138,7 @@ class Instance:
         """Calls one of the hooks."""
         if self._is_trained and self._seed != torch.initial_seed():  # The trainer seeds each micro-batch.
             self._seed = torch.initial_seed()
-            seed_generators()
+            seed_generators(stream=1)
         result = getattr(self.module, hook)(*arguments)
         if not isinstance(result, Tensor):
             raise TypeError(f"{hook} of adapter '{self.name}' must return a tensor, not {type(result).__name__}")
@@ -148,7 +155,7 @@ def _create_adapter(
     name: str, sections: list[str], dit: dict[str, int]
 ) -> tuple[Tensor, list[str], Mapping[str, Tensor], Mapping[str, Tensor], dict[str, str]]:
     if is_training():
-        seed_generators()
+        seed_generators(stream=1)
     settings = AdapterSettings.from_json(sections)
     module = _ADAPTERS[name](settings, DitSizes(**dit))
     if not isinstance(module, Adapter):

@@ -1,11 +1,17 @@
 """The section `adapter:` of a configuration, as a mapping that records what a model must store of it."""
 
-import contextlib
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ._overrides import as_yaml, is_section
+
+
+def _is_plain(value: object) -> bool:
+    """Whether `value` is a number, a bool, a string, or a list or tuple of those."""
+    if isinstance(value, list | tuple):
+        return all(map(_is_plain, value))
+    return type(value) in (bool, int, float, str)
 
 
 class AdapterSettings(Mapping[str, Any]):
@@ -29,12 +35,14 @@ class AdapterSettings(Mapping[str, Any]):
         values, path = [*(section[key] for section in self._sections if key in section), *default], self._prefix + key
         if not values:
             raise KeyError(f"the configuration has no adapter.{path}")
-        if is_section(values[0]):
+        value, is_given = values[0], len(values) > len(default)
+        if is_section(value):
+            if is_given and not value:
+                self.values_read[path] = "{}"
             return AdapterSettings(list(filter(is_section, values)), self.values_read, f"{path}.")
-        if values[0] is not None:
-            with contextlib.suppress(TypeError):  # A default such as a class is part of the code, and is not stored.
-                self.values_read[path] = as_yaml(values[0], path)
-        return values[0]
+        if is_given or _is_plain(value):  # A default such as a class or a Path is part of the code, and is not stored.
+            self.values_read[path] = as_yaml(value, path)
+        return value
 
     def __getitem__(self, key: str) -> Any:
         return self._read(key)

@@ -2,13 +2,9 @@
 
 import contextlib
 import functools
-import hashlib
-import inspect
 import random
-import secrets
 import sys
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import torch
@@ -16,20 +12,12 @@ from torch import Tensor, nn
 
 from ._library import callback
 from ._losses import seed_generators
-from ._source_hash import file_hash
+from ._source_hash import registration_hash
 from .metrics import _loaded
 
 # What the user has registered, and the functions that were built from it, by name in lower case.
 _DEFINITIONS: dict[str, Callable[..., Any]] = {}
 _FUNCTIONS: dict[str, Callable[..., Any]] = {}
-
-
-def _code_hash(metric: Callable[..., Any], caller: Path) -> str:
-    """Identifies a metric's code. The arguments of an object or a `partial` stand in the file that registers it."""
-    if inspect.isclass(metric) or inspect.isroutine(metric):
-        return file_hash(metric)
-    arguments = caller.read_bytes() if caller.is_file() else secrets.token_bytes()
-    return file_hash(metric) + hashlib.sha256(arguments).hexdigest()
 
 
 def register_metric(
@@ -41,16 +29,15 @@ def register_metric(
         name: Letters, digits, `_` and `-`. Tables show it as given; logs and results have it in lower case. Registering
             a name again replaces the metric.
         metric: Takes a frame of the output and of the reference, and returns one value. Both are RGB `[1, 3, H, W]`,
-            float32, in [0, 1], and on the evaluation's device. It runs without gradients. A module is moved to that
-            device. A class is built once, without arguments, and put in `eval()` mode if it is a module.
+            float32, in [0, 1], and on the evaluation's device. It runs without gradients. A class is built once,
+            without arguments. A module is moved to that device, and put in `eval()` mode.
         higher_is_better: False for a distance.
         needs_reference: If False, the metric gets the output alone.
         pairs: If True, the metric gets each two consecutive frames as `[2, 3, H, W]`, and returns one value for them.
     """
     if not callable(metric):
         raise TypeError(f"metric must be a function or a class, not {type(metric).__name__}")
-    code_hash = _code_hash(metric, Path(sys._getframe(1).f_code.co_filename))
-    torch.ops.oasis.register_metric(name, higher_is_better, needs_reference, pairs, code_hash)
+    torch.ops.oasis.register_metric(name, higher_is_better, needs_reference, pairs, registration_hash(metric))
     _DEFINITIONS[name.lower()] = metric
     _FUNCTIONS.pop(name.lower(), None)
     _loaded.cache_clear()
@@ -76,20 +63,22 @@ def _build_metric(name: str, device: torch.device) -> None:
     with _own_random_numbers():
         if isinstance(kind, type) and issubclass(kind, nn.Module):
             metric = metric()
-            metric.eval()  # type: ignore[attr-defined]
         elif isinstance(kind, type):
             with device:
                 metric = metric()
     if isinstance(metric, nn.Module):
-        metric.to(device)
+        metric.to(device).eval()
     _FUNCTIONS[name.lower()] = metric
 
 
 @callback("compute_metric(str name, Tensor output, Tensor? reference) -> Tensor")
 def _compute_metric(name: str, output: Tensor, reference: Tensor | None) -> Tensor:
     frames = [output] if reference is None else [output, reference]
+    metric = _FUNCTIONS[name.lower()]
     with _own_random_numbers():
-        value = _FUNCTIONS[name.lower()](*frames)
+        value = metric(*frames)
+    if (torchmetrics := sys.modules.get("torchmetrics")) and isinstance(metric, torchmetrics.Metric):
+        metric.reset()  # Some of its metrics would keep every frame.
     try:
         return value if isinstance(value, Tensor) else torch.tensor(value, dtype=torch.float64)
     except (TypeError, ValueError):

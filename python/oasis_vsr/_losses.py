@@ -85,9 +85,12 @@ class Term(NamedTuple):
     skips_critic_steps: bool = False
 
 
-def seed_generators() -> None:
-    """Seeds `random` and NumPy from the seed that the trainer has just given to torch."""
-    random.seed(torch.initial_seed())
+def seed_generators(stream: int = 0) -> None:
+    """Seeds `random` and NumPy from the seed that the trainer has just given to torch.
+
+    Each `stream` gets other numbers from the same seed.
+    """
+    random.seed(torch.initial_seed() + (stream << 64))
     if numpy := sys.modules.get("numpy"):  # torch imports it if it is installed
         numpy.random.seed(random.getrandbits(32))
 

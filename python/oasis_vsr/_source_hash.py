@@ -8,6 +8,7 @@ import inspect
 import json
 import os
 import secrets
+import sys
 import tokenize
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -62,7 +63,7 @@ def source_hash(function: Callable[..., object]) -> str:
     return hashlib.sha256(json.dumps([source, constants], sort_keys=True).encode()).hexdigest()
 
 
-def file_hash(definition: Callable[..., object]) -> str:
+def _file_hash(definition: Callable[..., object]) -> str:
     """Hashes the file that defines a class, a function, or a callable object's class.
 
     Without a file, as in a notebook, it returns a random value, which matches no stored hash.
@@ -75,3 +76,13 @@ def file_hash(definition: Callable[..., object]) -> str:
         return hashlib.sha256(Path(inspect.getfile(definition)).read_bytes()).hexdigest()
     except (OSError, TypeError):
         return secrets.token_hex(32)
+
+
+def registration_hash(*definitions: Callable[..., object]) -> str:
+    """Hashes the files of `definitions`, and the file that calls the `register_*` function that calls this one.
+
+    That file counts because it holds the arguments of an object, a closure or a `partial`.
+    """
+    caller = Path(sys._getframe(2).f_code.co_filename)
+    arguments = caller.read_bytes() if caller.is_file() else secrets.token_bytes()
+    return hashlib.sha256(arguments + "".join(sorted(set(map(_file_hash, definitions)))).encode()).hexdigest()

@@ -3,6 +3,7 @@
 import copy
 import gc
 import random
+import sys
 import weakref
 from collections.abc import Mapping
 from pathlib import Path
@@ -15,7 +16,7 @@ from torch import Tensor, nn
 
 import oasis_vsr as ov
 from small_run import logged, train, weights, write_test_set
-from support import read_safetensors, shell
+from support import read_safetensors, run, shell
 
 pytestmark = pytest.mark.usefixtures("training_inputs")
 SELECT = "adapter.name=probe"
@@ -62,14 +63,16 @@ def test_the_model_stores_the_settings_that_were_read_and_a_later_stage_inherits
 
     def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
         values = settings["label"], settings.get("sizes", (1, 2)), settings.get("on", False), settings.get("x", "off")
-        seen.append([*values, settings.get("activation", nn.GELU)])
+        seen.append([*values, settings.get("activation", nn.GELU), settings.get("file", Path.cwd())])
+        seen[-1] += [settings.get("drop", 0.1), dict(settings.get("options", {"a": 1}).get("none", {}))]
         return Probe(settings, dit)
 
     ov.register_adapter("probe", make)
-    first = train(SELECT, 'adapter.label="12"', "adapter.mixer.gain=0.5", "train.steps=1").model
+    given = 'adapter.label="12"', "adapter.mixer.gain=0.5", "adapter.drop=null", "adapter.options.none={}"
+    first = train(SELECT, *given, "train.steps=1").model
     second = train(f"start={first}", "output=second", "adapter.on=true", "train.steps=1", "train.parts=adapter").model
     assert ov.load(second).adapter.gain == 0.5
-    assert seen[-1] == ["12", [1, 2], True, "off", nn.GELU]
+    assert seen[-1] == ["12", [1, 2], True, "off", nn.GELU, Path.cwd(), None, {}]
     with pytest.raises(ValueError, match=r"unknown key 'adapter\.mixer\.gian'; did you mean 'gain'"):
         train(SELECT, "adapter.label=a", "adapter.mixer.gian=0.5", "output=other")
     with pytest.raises(KeyError, match=r"the configuration has no adapter\.label"):
@@ -115,6 +118,44 @@ def test_upscaling_uses_the_latest_registration_and_keeps_an_exception() -> None
     assert "the Python script or C++ program that calls register_adapter" in shell(
         f"oasis-infer clip.mkv out.mkv --model {model}", status=2
     )
+
+
+def test_an_adapter_and_a_loss_draw_different_numbers() -> None:
+    drawn: list[float] = []
+
+    def draw(x: Tensor) -> Tensor:
+        drawn.extend([random.random(), np.random.rand()])
+        return x
+
+    ov.register_adapter("probe", type("Drawing", (Probe,), {"after_projector": lambda self, z_l, lq: draw(z_l)}))
+    train(SELECT, "train.steps=1", losses=lambda _: {"drawing": lambda inputs: draw(inputs.video.mean())})
+    assert len(set(drawn)) == len(drawn) >= 8
+
+
+def test_a_complex_parameter_is_refused_by_name() -> None:
+    def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
+        adapter = Probe(settings, dit)
+        adapter.fourier = nn.Parameter(torch.ones(2, dtype=torch.cfloat))
+        return adapter
+
+    ov.register_adapter("probe", make)
+    with pytest.raises(ValueError, match="parameter 'fourier' of adapter 'probe' must be real"):
+        train(SELECT)
+
+
+def test_the_file_of_the_class_that_a_function_returns_counts_as_code() -> None:
+    # In this process, other tests have defined adapters without a file, whose hash is random.
+    Path("paper.py").write_text(
+        "import importlib, pathlib, torch, oasis_vsr as ov\n"
+        "torch.ops.oasis.register_adapter = lambda name, code: print(code)\n"
+        "for comment in 'aab':\n"
+        "    pathlib.Path('layers.py').write_text(f'import oasis_vsr\\nclass A(oasis_vsr.Adapter): ...  # {comment}')\n"
+        "    importlib.invalidate_caches()\n"
+        "    import layers\n"
+        "    ov.register_adapter('a', lambda *_: layers.A())\n"
+    )
+    first, again, edited = run(sys.executable, "-s", "paper.py").split()
+    assert first == again != edited
 
 
 def test_hooks_that_are_not_overridden_are_not_called(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -3,8 +3,10 @@
 import json
 import random
 import runpy
+import sys
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import numpy as np
@@ -117,7 +119,7 @@ def test_a_resumed_run_scores_again_after_the_file_of_its_metric_has_changed() -
     settings = write_test_set(), "evaluation.metrics=[level]", "train.best_metric=set/level", "train.steps=1"
     calls: list[Tensor] = []
 
-    def scores_with(value: int) -> tuple[float, float]:
+    def scores_with(value: object) -> tuple[float, float]:
         Path("level.py").write_text(f"def level(output, reference):\n    calls.append(output)\n    return {value}\n")
         ov.register_metric("level", runpy.run_path("level.py", {"calls": calls})["level"], higher_is_better=True)
         calls.clear()
@@ -128,14 +130,36 @@ def test_a_resumed_run_scores_again_after_the_file_of_its_metric_has_changed() -
     assert scores_with(2) == (2, 2)
     assert scores_with(2) == (2, 2)
     assert not calls
+    assert scores_with("2  # the same metric") == (2, 2)
+    assert calls
+    assert not list(Path("run").glob("best-before-*"))
     assert scores_with(1) == (1, 1)
     assert best_score()["values"] == {"set/level": 1}
 
 
-def test_the_arguments_of_a_partial_count_as_code(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_instance_is_put_in_evaluation_mode_and_one_of_torchmetrics_keeps_no_frames(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    class Metric(nn.Module):
+        frames = 0
+
+        def forward(self, output: Tensor) -> int:
+            self.frames += 1
+            return self.frames + 10 * self.training
+
+        def reset(self) -> None:
+            self.frames = 0
+
+    monkeypatch.setitem(sys.modules, "torchmetrics", SimpleNamespace(Metric=Metric))
+    ov.register_metric("kept", Metric(), higher_is_better=True, needs_reference=False)
+    assert ov.metrics.Metric("kept")(torch.zeros(3, 3, 8, 8)) == 1
+
+
+@pytest.mark.parametrize("metric", ["partial(draw, {})", "random.Random({}).gauss"])
+def test_the_arguments_of_a_metric_count_as_code(metric: str, monkeypatch: pytest.MonkeyPatch) -> None:
     hashes = []
     monkeypatch.setattr(torch.ops.oasis, "register_metric", lambda *arguments: hashes.append(arguments[-1]))
     for factor in (1, 1, 2):
-        Path("paper.py").write_text(f"ov.register_metric('scaled', partial(draw, {factor}), higher_is_better=True)")
+        Path("paper.py").write_text(f"ov.register_metric('scaled', {metric.format(factor)}, higher_is_better=True)")
         runpy.run_path("paper.py", globals())
     assert hashes[0] == hashes[1] != hashes[2]

@@ -134,7 +134,14 @@ std::shared_ptr<Adapter> make_adapter(const config::ConfigNode& root, ModelDescr
   settings.reject_unknown();
   about.adapter = settings.values_read();
   const at::NoGradGuard no_grad;
-  for (const at::Tensor& parameter : adapter->parameters()) {
+  for (const auto& item : adapter->named_parameters()) {
+    const at::Tensor& parameter = item.value();
+    if (!parameter.is_floating_point()) {
+      throw Error(ExitCode::usage,
+                  fmt::format("parameter '{}' of adapter '{}' must be real floating point: store a "
+                              "complex weight with view_as_real, and integers in a buffer",
+                              item.key(), name));
+    }
     parameter.set_data(parameter.to(at::kFloat));
   }
   if (!device.is_meta()) adapter->to(device);  // A module cannot be moved to the meta device.
