@@ -4,18 +4,20 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
 #include <cmath>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 
-#include "../checkpoint/peak_memory.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/tensor_file.h"
+#include "core/memory.h"
 #include "model/oasis/oasis_model.h"
 #include "model/parameters.h"
 #include "model/wan/dit_keys.h"
@@ -134,11 +136,13 @@ TEST_F(LargeDit, OnlyInferenceOnACpuLeavesItInItsFile) {
   EXPECT_TRUE(Network::load(folder_).dit->named_parameters()["blocks.0.modulation"].is_cpu());
 
   const std::int64_t block_bytes = 4 * parameter_count(about.dit) / about.dit.layers;
-  const std::int64_t before = oasis::testing::begin_measuring();
+  malloc_trim(0);
+  ASSERT_TRUE(std::ofstream("/proc/self/clear_refs") << "5" << std::flush);  // resets VmHWM
+  const std::int64_t before = process_memory("VmRSS");
   const auto large = OasisModel::load(folder_, {});
   std::filesystem::remove(file_);
   large->upscale(lq);
-  EXPECT_LE(oasis::testing::status_bytes("VmHWM") - before, about.dit.layers / 4 * block_bytes);
+  EXPECT_LE(process_memory("VmHWM") - before, about.dit.layers / 4 * block_bytes);
   // The memory planner counts the block that a pass holds.
   EXPECT_GE(large->peak_bytes(1, 16, 16), block_bytes);
   EXPECT_LT(small->peak_bytes(1, 16, 16), block_bytes);

@@ -27,7 +27,7 @@ class Probe(ov.Adapter):
 
     def __init__(self, settings: Mapping[str, Any], dit: ov.DitSizes) -> None:
         super().__init__()
-        self.gain = settings.get("mixer", {}).get("gain", 0.1)
+        self.gain: float = settings.get("mixer", {}).get("gain", 0.1)
         self.mixer = nn.Linear(dit.dim, dit.dim)
         self.norm = nn.BatchNorm3d(dit.in_channels)
         self.offset = nn.Parameter(torch.tensor(np.random.rand() / 10), requires_grad=False)
