@@ -158,6 +158,17 @@ def test_the_file_of_the_class_that_a_function_returns_counts_as_code() -> None:
     assert first == again != edited
 
 
+@pytest.mark.filterwarnings("ignore:nothing was trained")
+def test_a_finished_run_warns_of_an_edited_script(
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
+    for text in ("first", "first", "edited"):
+        Path("paper.py").write_text(text)
+        train(SELECT, "train.steps=1", resume=True)
+        assert ("the script has changed" in capfd.readouterr().err) == (text == "edited")
+
+
 def test_hooks_that_are_not_overridden_are_not_called(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ov.Adapter, "after_projector", lambda *_: pytest.fail("the default hook was called"))
     assert train(SELECT, "train.steps=1").step == 1

@@ -20,7 +20,7 @@ void keep_script(const TrainConfig& config, const std::string& text) try {
   before << std::ifstream(copy).rdbuf();
   if (before.str() == text) return;
   if (step >= config.steps) {
-    if (!exists(copy) || config.adapter.empty()) return;
+    if (!exists(copy) || !exists(config.output / "model/adapter.safetensors")) return;
     log::warn(
         "the script has changed since it trained the run: any new scores use the edited "
         "adapter, and not that of {}",
