@@ -368,6 +368,7 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   for (const auto& [index, result] : results.value_or(RoundScores())) {
     const EvaluatedSet& set = reported_sets()[index];
     const Evaluator::Means& means = result.means;
+    const auto baseline = evaluator_->stored_baseline(kBicubicScores, set);
     ModelScore& score = scores[utf8_name(set.name)];
     score = {.step = step, .metric = best_metric_, .weight = 1, .set = {.identity = set.identity}};
     for (const eval::Metric& metric : set.metrics) {
@@ -378,7 +379,6 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
         score.merits[name] = column.higher_is_better ? value : -value;
         if (column.code_hash.empty()) continue;
         score.code_hashes[name] = column.code_hash;
-        const auto baseline = evaluator_->stored_baseline(kBicubicScores, set);
         if (baseline && baseline->contains(column.key) && std::isfinite(baseline->at(column.key))) {
           score.bicubic_values[name] = baseline->at(column.key);
         }
