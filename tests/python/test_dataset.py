@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, NoReturn
 
 import numpy as np
@@ -71,13 +72,21 @@ def test_an_epoch_has_the_items_of_a_data_loader(habit: str) -> None:
 
 
 def test_a_slow_item_is_reported_and_may_be_a_flipped_numpy_view(monkeypatch: pytest.MonkeyPatch) -> None:
+    reported = multiprocessing.get_context("fork").Semaphore(0)
+    messages: list[str] = []
+
     def load(index: int) -> Any:
-        time.sleep(0.05)
+        assert reported.acquire(timeout=60)  # Each item is ready only after its warning.
         return HQ.numpy()[..., ::-1]
 
+    def warn(message: str, stacklevel: int) -> None:
+        messages.append(message)
+        reported.release()
+
     monkeypatch.setattr("oasis_vsr._dataset._SLOW_ITEM_SECONDS", 0)
-    with pytest.warns(UserWarning, match=r"item \d of the dataset has been loading"):
-        pairs = seen(lambda _: Items(load))
+    monkeypatch.setattr("oasis_vsr._dataset.warnings", SimpleNamespace(warn=warn))
+    pairs = seen(lambda _: Items(load))
+    assert "of the dataset has been loading" in messages[0]
     torch.testing.assert_close(pairs[0][1], HQ.flip(-1))
 
 
