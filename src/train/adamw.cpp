@@ -311,15 +311,18 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, std::int64_
   publish(window, master);
 }
 
-at::Tensor AdamW::adopt_critic_changes() {
+at::Tensor AdamW::adopt_user_changes() {
   const at::NoGradGuard no_grad;
   at::Tensor has_changed = at::zeros({}, at::TensorOptions(at::kBool).device(device_));
   for (const Window& window : windows()) {
-    if (window.first + window.count <= critic_first_) continue;
+    auto parts = overlaps(ends_, comm_->rank() * shard_ + window.first, window.count);
+    std::erase_if(parts, [this](const Overlap& part) {
+      return !rules_[part.tensor].of_critic &&
+             !parameters_[part.tensor].first.starts_with("adapter.");
+    });
+    if (parts.empty()) continue;
     const at::Tensor master = fetch("master", window);
-    for (const Overlap& part :
-         overlaps(ends_, comm_->rank() * shard_ + window.first, window.count)) {
-      if (!rules_[part.tensor].of_critic) continue;
+    for (const Overlap& part : parts) {
       const at::Tensor now = part.of_tensor(parameters_[part.tensor].second);
       const at::Tensor kept = part.of_range(master);
       // Unchanged values keep the precision that a parameter in bf16 lacks.

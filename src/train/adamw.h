@@ -132,9 +132,10 @@ class AdamW {
   /// weights would never learn again. It judges the model's next update, and changes `gradient`.
   bool takes(const at::Tensor& gradient) const;
 
-  /// Copies the changes that a user's code has made to the losses' parameters, as by weight
-  /// clipping, into this rank's master weights. Returns whether there were any, on the device.
-  at::Tensor adopt_critic_changes();
+  /// Copies the changes that a user's code has made to the parameters of the losses and the
+  /// adapter, as by weight clipping, into this rank's master weights. Returns whether there were
+  /// any, on the device.
+  at::Tensor adopt_user_changes();
 
   /// Gives the parameters the values of "master" or "ema"; without a moving average the latter does
   /// nothing. Steps go on from the master weights either way. A call of all ranks.

@@ -66,6 +66,14 @@ class GrowingCache(nn.Module):
         return x * self.ramp
 
 
+class Clipped(nn.Conv3d):
+    """Changes its own weight in place, as a constraint or a data-dependent initialisation does."""
+
+    def forward(self, x: Tensor) -> Tensor:
+        self.weight.data.clamp_(-0.2, 0.2)
+        return super().forward(x)
+
+
 class OverridingTrain(Branch):
     """Keeps its normalisation's statistics frozen, as detection backbones do."""
 
@@ -120,5 +128,5 @@ ADAPTER_HABITS: dict[str, Callable[[], ov.Adapter]] = {
     "adapter_that_overrides_train": OverridingTrain,
     "adapter_that_repeats_a_checkpoint": RepeatedCheckpoint,
     "adapter_with_tied_unused_and_checkpointed_layers": with_tied_unused_and_checkpointed_layers,
-    "adapter_with_autocast_and_work_in_place": lambda: AutocastAndInPlace(conv()),
+    "adapter_with_autocast_and_work_in_place": lambda: AutocastAndInPlace(Clipped(4, 4, 1)),
 }

@@ -133,6 +133,10 @@ MakeUpscaler TrainStep::result_upscaler() {
                                                   /*everywhere=*/true));
 }
 
+bool TrainStep::has_user_code() const {
+  return !objective_.custom_terms().empty() || !config_.adapter.empty();
+}
+
 TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t decoded,
                                         DeviceValues& values) {
   const BufferSnapshot before(changing_buffers_, device_);
@@ -142,8 +146,7 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
   for (std::int64_t i = 0; i < count; ++i) {
     // Reentrant gradient checkpointing in a custom loss or an adapter delivers a parameter's
     // gradient in parts, so no bucket is known to be complete before the backward pass ends.
-    const bool has_user_code = !objective_.custom_terms().empty() || !config_.adapter.empty();
-    gradients_.begin(i == 0, i + 1 == count && !has_user_code);
+    gradients_.begin(i == 0, i + 1 == count && !has_user_code());
     std::vector<data::TrainingSample> samples(config_.micro_batch);
     try {
       for (data::TrainingSample& sample : samples) sample = loader_->next();
@@ -180,7 +183,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   composition_.add_step(updates_model, objective_.take_custom_names());
   if (!updates_model) gradient.slice(0, 0, element_count(model().trained())).zero_();
   values.merge(part_gradients_.norms(gradient));
-  if (!objective_.custom_terms().empty()) optimizer_.adopt_critic_changes();
+  if (has_user_code()) optimizer_.adopt_user_changes();
   const StepReport update = optimizer_.step(gradient, unused_parameters());
   if (!update.skipped) buffers.broadcast(*comm_);
 

@@ -90,6 +90,7 @@ class TrainStep {
   /// Returns the indices of the adapter's and the custom losses' parameters that got no gradient in
   /// this step, on any rank.
   std::set<std::size_t> unused_parameters() const;
+  bool has_user_code() const;  ///< whether the run has an adapter or custom losses
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 
   const TrainConfig& config_;

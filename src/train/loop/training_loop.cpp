@@ -222,11 +222,11 @@ bool Trainer::Loop::callback_stops(LogRow row) {
   StepInfo info{state_.step, comm_->rank(), row, training_.model()};
   const at::NoGradGuard no_grad;
   on_step_(info);
-  const at::Tensor has_changed_critic = training_.optimizer().adopt_critic_changes();
+  const at::Tensor has_changed_weights = training_.optimizer().adopt_user_changes();
   // A checkpoint that was saved before the callback lacks its changes.
   if (!has_unsaved_steps_) {
     has_unsaved_steps_ =
-        on_any_rank(has_changed_critic.item<bool>() || saved_hashes != of_losses.frozen_hashes() ||
+        on_any_rank(has_changed_weights.item<bool>() || saved_hashes != of_losses.frozen_hashes() ||
                     (saved_buffers.defined() && !saved_buffers.equal(training_.buffer_bytes())));
   }
   return on_any_rank(info.stop);
