@@ -44,7 +44,8 @@ SetSources::SetSources(const std::vector<fs::path>& clips) {
   }
   for (const auto& [i, source] : sources_) {
     if (source.bytes > 0) by_bytes_.emplace(source.bytes, i);
-    if (source.bytes == 0 && !source.hash.empty()) by_name_.emplace(source.file_name, i);
+    // A stray file, such as .DS_Store, changes a folder's size but not its hash.
+    if (!source.hash.empty()) by_name_.emplace(source.file_name, i);
   }
 }
 
@@ -58,12 +59,15 @@ std::optional<std::size_t> SetSources::made_from(const fs::path& path) {
 }
 
 std::optional<std::size_t> SetSources::made_from(const fs::path& path, std::uintmax_t bytes,
-                                                 const std::set<std::string>& hashes) const {
+                                                 const std::set<std::string>& hashes,
+                                                 const std::set<std::string>& same_size) const {
+  const std::string name = utf8_name(path.filename());
   for (const std::size_t i : candidates(path, bytes)) {
     const SetSource& source = sources_.at(i);
+    if (source.bytes > 0 && source.bytes != bytes) continue;
     const bool has_hashes = !source.hash.empty() && !hashes.empty();
-    if (has_hashes ? hashes.contains(source.hash)
-                   : source.bytes == bytes && source.file_name == utf8_name(path.filename())) {
+    if (has_hashes ? hashes.contains(source.hash) && may_be_copy(name, source.file_name, same_size)
+                   : source.bytes == bytes && source.file_name == name) {
       return i;
     }
   }
@@ -83,8 +87,15 @@ std::vector<std::size_t> SetSources::candidates(const fs::path& path, std::uintm
 std::optional<std::size_t> SetSources::find_by_content(const fs::path& path) const {
   throw_if_interrupted();
   const std::uintmax_t bytes = total_bytes(path);
-  if (candidates(path, bytes).empty()) return std::nullopt;
-  return made_from(path, bytes, {InputIdentity(path, media::is_image_file).content()});
+  const InputIdentity input(path, media::is_image_file);
+  for (const std::size_t i : candidates(path, bytes)) {
+    const SetSource& source = sources_.at(i);
+    if (source.hash.empty() ? source.file_name == utf8_name(path.filename())
+                            : source.hash == input.content()) {
+      return i;
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace oasis::data

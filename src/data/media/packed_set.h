@@ -23,6 +23,14 @@ struct SetSource {
 /// set.json is missing, or was written by another program.
 std::map<std::string, SetSource> read_set_sources(const std::filesystem::path& set);
 
+/// Whether the file `name` may be the one that had the content of `wanted`, when that is known only
+/// of one of the files `same_size`. Uncompressed clips often have equal sizes, so a file that is
+/// named like `wanted` rules the others out.
+inline bool may_be_copy(const std::string& name, const std::string& wanted,
+                        const std::set<std::string>& same_size) {
+  return name == wanted || !same_size.contains(wanted);
+}
+
 /// Recognises the sources of test clips by their content, wherever they are now.
 class SetSources {
  public:
@@ -30,13 +38,14 @@ class SetSources {
   explicit SetSources(const std::vector<std::filesystem::path>& clips);
 
   /// Returns the index of a clip that was made from `path`, or from the folder of the image `path`.
-  /// The content is read only if it has the size of a source.
+  /// The content is read only if it has the size or the name of a source.
   std::optional<std::size_t> made_from(const std::filesystem::path& path);
 
   /// The same for a `path` that no longer exists. It had `bytes`, and one of `hashes` if any are
-  /// known.
+  /// known. `same_size` has the names of all files of that size that those hashes cover.
   std::optional<std::size_t> made_from(const std::filesystem::path& path, std::uintmax_t bytes,
-                                       const std::set<std::string>& hashes) const;
+                                       const std::set<std::string>& hashes,
+                                       const std::set<std::string>& same_size = {}) const;
 
  private:
   std::vector<std::size_t> candidates(const std::filesystem::path& path,
@@ -45,7 +54,7 @@ class SetSources {
 
   std::map<std::size_t, SetSource> sources_;  ///< by the index of the clip
   std::multimap<std::uintmax_t, std::size_t> by_bytes_;
-  std::multimap<std::string, std::size_t> by_name_;  ///< the sources of unknown size
+  std::multimap<std::string, std::size_t> by_name_;  ///< the sources that have a hash
   std::map<std::filesystem::path, std::optional<std::size_t>> folders_of_images_;
 };
 

@@ -11,6 +11,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/files/input_identity.h"
+#include "core/files/utf8_name.h"
 #include "core/short_list.h"
 #include "data/media/checks/held_out.h"
 #include "data/media/clip_search.h"
@@ -41,6 +42,12 @@ struct PackedClip {
 struct PackSources {
   std::vector<PackedClip> clips;
   std::map<fs::path, std::set<std::string>> hashes;  ///< of each pack's clips, if it records them
+  /// The file names of the clips, by their pack and size.
+  std::map<std::pair<fs::path, std::uintmax_t>, std::set<std::string>> names;
+
+  const std::set<std::string>& same_size(const PackedClip& clip) const {
+    return names.at({clip.pack, clip.bytes});
+  }
 };
 
 PackSources read_pack_sources(const fs::path& dataset) {
@@ -69,6 +76,7 @@ PackSources read_pack_sources(const fs::path& dataset) {
   for (const auto& [pack, clips] : packs) {
     for (const auto& [path, bytes] : clips) {
       sources.clips.push_back({pack, path, bytes});
+      sources.names[{pack, bytes}].insert(utf8_name(fs::path(path).filename()));
       if (names[pack].contains(path)) sources.clips.back().relative = names[pack][path];
     }
   }
@@ -82,8 +90,11 @@ bool is_same_clip(const PackSources& sources, const PackedClip& clip, const Inpu
            InputIdentity(clip.source, media::is_image_file).content() == held.content();
   }
   const auto hashes = sources.hashes.find(clip.pack);
-  return hashes != sources.hashes.end() ? hashes->second.contains(held.content())
-                                        : clip.source.filename() == held.path().filename();
+  const std::string name = utf8_name(clip.source.filename());
+  const std::string wanted = utf8_name(held.path().filename());
+  if (hashes == sources.hashes.end()) return name == wanted;
+  return data::may_be_copy(name, wanted, sources.same_size(clip)) &&
+         hashes->second.contains(held.content());
 }
 
 /// Marks the packed clips that are among `held`, the clips of the configuration `key`.
@@ -134,7 +145,8 @@ void hold_out_sources(PackSources& sources, const std::vector<fs::path>& test_cl
         fs::exists(clip.source, error)
             ? of_tests.made_from(clip.source)
             : of_tests.made_from(clip.source, clip.bytes,
-                                 hashes == sources.hashes.end() ? unknown : hashes->second);
+                                 hashes == sources.hashes.end() ? unknown : hashes->second,
+                                 sources.same_size(clip));
     if (twin) twins[&clip] = *twin;
   }
   if (allows_trial && !twins.empty() && twins.size() == sources.clips.size()) {
@@ -147,7 +159,8 @@ void hold_out_sources(PackSources& sources, const std::vector<fs::path>& test_cl
 }
 
 /// Marks the packed clips that the `entries` of `data.exclude` name.
-void hold_out_excluded(PackSources& sources, const std::vector<std::string>& entries) {
+void hold_out_excluded(PackSources& sources, const std::vector<std::string>& entries,
+                       const Warn& warn) {
   data::Exclusion exclusion(entries);
   const auto covers = [&exclusion](const fs::path& path, const std::string& relative) {
     using Kind = data::FoundClip::Kind;
@@ -168,6 +181,9 @@ void hold_out_excluded(PackSources& sources, const std::vector<std::string>& ent
     if (!covers(path, clip.relative.value_or(inside))) continue;
     clip.held_out = {clip.name(), path, "data.exclude"};
   }
+  // This is no error, since the clip may have been excluded when the samples were packed.
+  const std::string unused = failure_of([&] { exclusion.require_all_used(); });
+  if (!unused.empty()) warn(unused + ", unless it was already excluded from the packed samples");
 }
 
 }  // namespace
@@ -179,7 +195,7 @@ HeldOutOfPacks hold_out_of_packs(const TrainConfig& config, const Warn& warn) {
     if (!data.held_out.contains(data::name_in_dataset(clip.name(), data.train))) continue;
     clip.held_out = {clip.name(), {}, data::kTestSetsKey};
   }
-  hold_out_excluded(sources, data.train_options.exclude);
+  hold_out_excluded(sources, data.train_options.exclude, warn);
   std::vector<fs::path> validation;
   if (!data.validation.empty()) {
     const auto found = data::find_dataset(data.validation, config.dataset(data.validation_options));

@@ -107,8 +107,10 @@ TEST_F(HeldOutTests, TheSourcesOfAPackedSetAreLeftOutUnderAnyName) {
   const Settings with_set = {key("evaluation.datasets", "set")};
   const auto with = [&](const std::string& setting) { return Settings{with_set[0], setting}; };
 
+  write_file("footage/walk/.DS_Store", "not a frame");
   EXPECT_THAT(test::error_of(ExitCode::usage, [&] { trained("footage", with_set); }),
               ::testing::HasSubstr("all clips are left out"));
+  remove(folder_ / "footage/walk/.DS_Store");
   EXPECT_EQ(trained("footage", with("data.check_content=false")), (Names{"run.mkv", "walk"}));
   EXPECT_THAT(warnings_, ::testing::HasSubstr("names the training clips"));
 
@@ -129,6 +131,17 @@ TEST_F(HeldOutTests, TheSourcesOfAPackedSetAreLeftOutUnderAnyName) {
   EXPECT_EQ(trained("trial", with("data.check_content=false")), (Names{"run.mkv", "walk"}));
 }
 
+TEST_F(HeldOutTests, APackWithoutItsSourcesKeepsOtherClipsOfTheSameSize) {
+  make_clip("raw/a.y4m", "-i test/GT/a.mkv -frames:v 2 -pix_fmt yuv420p");
+  make_clip("raw/b.y4m", "-i test/GT/a.mkv -frames:v 2 -pix_fmt yuv420p -vf negate");
+  ASSERT_EQ(file_size(folder_ / "raw/a.y4m"), file_size(folder_ / "raw/b.y4m"));
+  write_packed(folder_ / "packed", load("raw"), 2);
+  ASSERT_EQ(shell("mkdir held && mv raw/a.y4m held && rm -r raw"), 0);
+  ASSERT_EQ(write_whole_clips(folder_ / "set", load("held"), {}), 0);
+  EXPECT_EQ(trained("packed", {key("evaluation.datasets", "set")}), Names{"b.y4m"});
+  EXPECT_EQ(trained("packed", {key("data.validation", "held")}), Names{"b.y4m"});
+}
+
 TEST_F(HeldOutTests, AnExcludedNameMatchesOnlyWithinTheDatasetOfAPack) {
   ASSERT_EQ(shell("mkdir -p old/clips/old && mv videos/own.mkv old/clips && "
                   "mv videos/copy.mkv old/clips/old"),
@@ -140,6 +153,7 @@ TEST_F(HeldOutTests, AnExcludedNameMatchesOnlyWithinTheDatasetOfAPack) {
   write_packed(folder_ / "packed", load("old/clips"), 3);
   EXPECT_EQ(trained("packed", exclude), rest);
   EXPECT_EQ(trained("packed", {"data.exclude=clips"}).size(), 3U);
+  EXPECT_THAT(warnings_, ::testing::HasSubstr("is named 'clips'"));
 
   // Releases up to 0.15.0 recorded no names.
   auto record = read_json(folder_ / "packed/samples.json");
