@@ -138,6 +138,16 @@ def test_no_gradient_of_a_model_loss_reaches_a_critic() -> None:
     assert all(module.training for module in critic.modules())
 
 
+def test_a_critic_may_be_frozen_during_a_warm_up() -> None:
+    class Late(Judge):
+        def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+            self.requires_grad_(inputs.step >= 1)
+            return super().critic_loss(inputs)
+
+    train("train.steps=2", losses=lambda _: {"judge": Late()})
+    assert logged("grad_norm/judge")[1] == 0 < logged("grad_norm/judge")[2]
+
+
 def test_no_gradient_of_a_critic_loss_reaches_the_model() -> None:
     class Harmless(Judge):
         def model_loss(self, inputs: ov.LossInputs) -> Tensor:

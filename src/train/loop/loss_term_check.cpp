@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loop/unregistered_tensors.h"
@@ -17,9 +19,13 @@ void LossTermCheck::add(const std::vector<LossValue>& values, const TrainableMod
   for (const at::Tensor& leaf : graph_ends({output.latent, output.video}).leaves) {
     of_model.insert(leaf.unsafeGetTensorImpl());
   }
+  // A user may freeze a critic during a warm-up, and its own loss then rightly has no gradient.
+  const bool is_paused =
+      std::ranges::any_of(trained, [](const auto& item) { return !item.second.requires_grad(); });
   for (const LossValue& value : values) {
     if (value.weight == 0) continue;
     Value& found = values_[value.name];
+    if (value.auxiliary && is_paused) found.has_gradient = true;
     const GraphEnds ends = graph_ends({value.value});
     if (ends.may_hide_leaves) found.has_gradient = true;
     for (const at::Tensor& leaf : ends.leaves) {
