@@ -7,6 +7,7 @@ import multiprocessing
 import os
 import pickle
 import queue
+import resource
 import signal
 import sys
 import traceback
@@ -154,6 +155,9 @@ class Workers:
         self.length = len(dataset)
         if self.length == 0:
             raise ValueError(f"dataset returned a {type(dataset).__name__} without items")
+        # Each worker takes four file descriptors, so the usual limit of 1024 is too low for a large machine.
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 1024 + 4 * count)), hard))
         self._idle: queue.SimpleQueue[_Worker] = queue.SimpleQueue()
         with contextlib.ExitStack() as started:
             for _ in range(count):

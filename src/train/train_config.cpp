@@ -102,8 +102,7 @@ void read_target_sharpening(const ConfigNode& root, TrainConfig& config) {
 }
 
 void read_teacher_or_sharpening(const ConfigNode& root, TrainConfig& config) {
-  if (config.supplied.samples) return;
-  config.teacher = root.text("teacher", "");
+  if (!config.supplied.samples) config.teacher = root.text("teacher", "");
   if (!config.teacher.empty()) root.record("teacher", {config::spelled(config.teacher)});
   read_frames(root, "teacher_frames", config.teacher_frames);
   read_target_sharpening(root, config);

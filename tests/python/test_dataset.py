@@ -4,6 +4,7 @@ import itertools
 import multiprocessing
 import os
 import random
+import resource
 import signal
 import socket
 import sys
@@ -69,6 +70,38 @@ def test_an_epoch_has_the_items_of_a_data_loader(habit: str) -> None:
     for pairs in (expected, found):
         pairs.sort(key=lambda pair: float(pair[1].flatten()[0]))
     torch.testing.assert_close(found, expected)
+
+
+def test_the_student_recipe_sharpens_the_targets_of_a_dataset() -> None:
+    edge = torch.full((3, 64, 64), 0.25).index_fill(2, torch.arange(32), 0.75)
+    targets: list[Tensor] = []
+
+    def record(inputs: ov.LossInputs) -> Tensor:
+        targets.append(ov.images(inputs.hq))
+        return torch.zeros(())
+
+    small = {"train.steps": 1, "network": {"channels": 4, "layers": 1}, "degradation": "bicubic"}
+    ov.train("student.yaml", small, "cpu", lambda _: {"record": record}, dataset=lambda _: Items(lambda _: edge))
+    # An unsharp mask overshoots at the edge, and leaves flat areas alone.
+    assert targets[0][..., 31].min() > 0.85
+    torch.testing.assert_close(targets[0][..., :16], edge[..., :16].expand(4, -1, -1, -1), atol=0.01, rtol=0)
+
+
+def test_a_run_on_a_dataset_does_not_continue_on_other_data() -> None:
+    train("train.steps=1", dataset=noise)
+    before = weights()
+    with pytest.raises(ValueError, match="trained on a program's own dataset"):
+        train("train.steps=2", resume=True)
+    assert weights() == before
+
+
+def test_the_workers_may_exceed_the_soft_limit_of_open_files() -> None:
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (len(os.listdir("/proc/self/fd")) + 20, limits[1]))
+    try:
+        assert train("train.steps=1", "data.threads=8", dataset=noise).step == 1
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
 
 
 def test_a_slow_item_is_reported_and_may_be_a_flipped_numpy_view(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -156,7 +156,8 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
 int preview_data(const train::TrainConfig& config, int samples,
                  const std::shared_ptr<const data::SampleSource>& own) {
   const auto path = config.output / "preview.png";
-  const auto source = own ? train::own_samples(own, config) : train::make_source(config);
+  const auto source =
+      own ? train::as_learnt(train::own_samples(own, config), config) : train::make_source(config);
   std::filesystem::create_directories(config.output);
   train::write_contact_sheet(path, *source, samples);
   log::info("{}", path.string());

@@ -185,7 +185,7 @@ void OasisRun::read_rest(const ConfigNode& root, TrainConfig& config) {
     root.fail("projector_init", fmt::format("projector_init: {} needs train.parts: dit or all",
                                             root.text("projector_init")));
   }
-  if (!config.supplied.samples) read_target_sharpening(root, config);
+  read_target_sharpening(root, config);
   if (settings.decoded_frames == 1 && config.loss.warp > 0) {
     root.fail("train.decoded_frames",
               "loss.warp compares frames: set train.decoded_frames to 2 or more, or "

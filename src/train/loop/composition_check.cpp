@@ -38,6 +38,14 @@ void CompositionCheck::resume_from(const RunComposition& saved, const std::strin
                             "begin a new run with this run's model as start",
                             checkpoint));
   }
+  if (takes_steps && saved.extensions.contains("samples") &&
+      !current_.extensions.contains("samples")) {
+    throw Error(ExitCode::usage,
+                fmt::format("{}: the run was trained on a program's own dataset, and would now use "
+                            "data.train. Resume with the program and dataset that began it; to "
+                            "train on other data, begin a new run with this run's model as start",
+                            checkpoint));
+  }
   checkpoint_ = checkpoint;
   warn_of_change("extensions", saved.extensions, current_.extensions);
   if (warns_) model::warn_of_changed_bases(saved.bases, current_.bases, checkpoint);

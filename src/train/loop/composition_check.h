@@ -21,8 +21,8 @@ class CompositionCheck {
 
   /// Compares this run with the composition `saved` in a checkpoint. Warns if the extensions or the
   /// base models have changed, and throws `oasis::Error` (unreadable_input) if the trained
-  /// parameters have. If the run `takes_steps`, also throws (usage) if all custom losses are gone.
-  /// `checkpoint` is the name to use in these messages.
+  /// parameters have. If the run `takes_steps`, also throws (usage) if all custom losses are gone,
+  /// or the custom samples. `checkpoint` is the name to use in these messages.
   void resume_from(const RunComposition& saved, const std::string& checkpoint, bool takes_steps);
 
   /// Records the names of the values that the user's losses returned in one step. After a resume,

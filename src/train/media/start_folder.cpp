@@ -194,7 +194,7 @@ std::string prepare_head_map(const TrainConfig& config,
 std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn) {
-  return extensions.samples ? own_samples(extensions.samples, config)
+  return extensions.samples ? as_learnt(own_samples(extensions.samples, config), config)
                             : make_source_and_size_loader(config, warn);
 }
 

@@ -232,6 +232,8 @@ data::PackSettings own_sample_settings(const std::filesystem::path& folder,
   return settings;
 }
 
+}  // namespace
+
 std::shared_ptr<const data::SampleSource> as_learnt(
     std::shared_ptr<const data::SampleSource> source, const TrainConfig& config) {
   if (!config.sharpen || !config.teacher.empty()) return source;
@@ -239,8 +241,6 @@ std::shared_ptr<const data::SampleSource> as_learnt(
       std::move(source), *config.sharpen,
       [config](std::uint64_t sample) { return is_drawn_clean(config, sample); });
 }
-
-}  // namespace
 
 data::ClipIndex index_training_set(const TrainConfig& config) {
   std::filesystem::create_directories(config.output);

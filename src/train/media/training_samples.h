@@ -63,6 +63,10 @@ std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config
 /// Returns what checkpoints record of the degradation's values. Warns if the newest one has others.
 std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn);
 
+/// Returns `source` with its targets sharpened, if the configuration asks for that.
+std::shared_ptr<const data::SampleSource> as_learnt(
+    std::shared_ptr<const data::SampleSource> source, const TrainConfig& config);
+
 /// Packed samples if the folder holds them, else videos and photos degraded on the fly; HQ as the
 /// configuration wants it sharpened.
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,
