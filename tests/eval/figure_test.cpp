@@ -65,6 +65,25 @@ TEST_F(Figure, AFolderGetsALatexLayoutForAnyName) {
                   .equal(box_of("gt", 1).repeat_interleave(28, 1).repeat_interleave(28, 2)));
 }
 
+TEST_F(Figure, ReplacesOnlyItsOwnLayout) {
+  make_clip("gt", 3, 32, 24, moving);
+  const auto draw = [this](const std::string& name) {
+    EXPECT_EQ(run("--compare " + name + "=gt --reference gt --metrics psnr --figure f"), 0)
+        << said();
+  };
+  draw("first");
+  draw("second");
+  EXPECT_THAT(read_file("f/figure.tex"), HasSubstr("{second}"));
+  write_file("f/figure.tex", "my layout");
+  write_file("f/figure-1.png", "my diagram");
+  draw("third");
+  EXPECT_EQ(read_file("f/figure.tex"), "my layout");
+  EXPECT_TRUE(exists(folder_ / "f/crop-third.png"));
+  ASSERT_EQ(shell("rm f/figure.tex f/figure-0.png"), 0);
+  draw("fourth");
+  EXPECT_EQ(read_file("f/figure-1.png"), "my diagram");
+}
+
 TEST_F(Figure, FindsTheClipsOfOtherPrograms) {
   make_clip("gt/sub/a", 3, 32, 24, moving);
   make_clip("theirs/A/sub/a_x4", 3, 32, 24, moving);

@@ -4,10 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <fstream>
 #include <map>
 #include <opencv2/imgproc.hpp>
+#include <optional>
 #include <regex>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <vector>
 
@@ -18,6 +21,7 @@
 #include "media/image/image_bytes.h"
 #include "media/image/image_io.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "oasis/media/frame.h"
 
 namespace oasis::eval {
@@ -28,6 +32,8 @@ namespace fs = std::filesystem;
 constexpr int kCropSide = 288, kFigureGap = 8, kLabelHeight = 34;
 constexpr int kLabelFont = cv::FONT_HERSHEY_DUPLEX;
 constexpr double kLabelScale = 0.75;
+constexpr std::string_view kLayoutHeader =
+    "% oasis-eval replaces this file, unless you delete this line.\n";
 
 bool names_folder(const fs::path& path) { return !path.has_extension() || fs::is_directory(path); }
 
@@ -123,7 +129,20 @@ std::string latex_figure(const std::vector<FigureColumn>& columns) {
                         static_cast<double>(columns[i].image.cols) / width, column_file(i),
                         latex_text(columns[i].label), i + 1 < columns.size() ? "\\hfill" : "}%");
   }
-  return text + "\\endgroup\n";
+  return fmt::format("{}{}\\endgroup\n", kLayoutHeader, text);
+}
+
+/// Returns the user's own file that writing `layout` and its images would replace, if there is one.
+std::optional<fs::path> find_own_layout(const fs::path& layout, std::size_t columns) {
+  if (fs::exists(layout)) {
+    std::string start(kLayoutHeader.size(), ' ');
+    std::ifstream(layout).read(start.data(), std::ssize(start));
+    return start == kLayoutHeader ? std::nullopt : std::optional(layout);
+  }
+  for (std::size_t i = 0; i < columns; ++i) {
+    if (fs::path image = layout.parent_path() / column_file(i); fs::exists(image)) return image;
+  }
+  return std::nullopt;
 }
 
 void write_lossless(const fs::path& path, const at::Tensor& image) {
@@ -158,8 +177,11 @@ void write_figure(const FigureCrops& crops, const fs::path& path,
   }
   std::map<fs::path, cv::Mat> drawn = {
       {path / "frame.png", marked_frame(crops, static_cast<int>(crops.whole.size(1)))}};
-  for (std::size_t i = 0; i < columns.size(); ++i) drawn[path / column_file(i)] = columns[i].image;
   const fs::path layout = path / "figure.tex";
+  const std::optional<fs::path> own = find_own_layout(layout, columns.size());
+  for (std::size_t i = 0; !own && i < columns.size(); ++i) {
+    drawn[path / column_file(i)] = columns[i].image;
+  }
   std::vector<fs::path> files = {layout};
   for (const auto& [file, image] : originals) files.push_back(file);
   for (const auto& [file, image] : drawn) files.push_back(file);
@@ -168,7 +190,11 @@ void write_figure(const FigureCrops& crops, const fs::path& path,
   fs::create_directories(path, error);
   for (const auto& [file, image] : originals) write_lossless(file, image);
   for (const auto& [file, image] : drawn) media::write_png(file, image);
-  write_file(layout, latex_figure(columns));
+  if (!own) return write_file(layout, latex_figure(columns));
+  log::warn(
+      "{} may be your own, so figure.tex and figure-N.png are not written; delete them to get new "
+      "ones",
+      own->string());
 }
 
 }  // namespace oasis::eval
