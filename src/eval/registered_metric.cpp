@@ -2,6 +2,7 @@
 
 #include <ATen/Context.h>
 #include <ATen/ops/stack.h>
+#include <c10/core/DeviceGuard.h>
 #include <c10/core/GradMode.h>
 #include <c10/core/InferenceMode.h>
 #include <fmt/format.h>
@@ -62,7 +63,7 @@ std::shared_ptr<MetricEntry> find_metric_entry(const std::string& key) {
 class MetricScope {
  public:
   MetricScope(c10::Device device, std::uint64_t seed)
-      : device_generator_(at::globalContext().defaultGenerator(device)) {
+      : current_device_(device), device_generator_(at::globalContext().defaultGenerator(device)) {
     cpu_generator_.set_current_seed(seed);
     device_generator_.set_current_seed(seed);
   }
@@ -74,6 +75,7 @@ class MetricScope {
   }
 
  private:
+  c10::DeviceGuard current_device_;
   c10::InferenceMode ordinary_tensors_{false};
   c10::NoGradGuard no_grad_;
   at::Generator cpu_generator_ = at::globalContext().defaultGenerator(at::kCPU), device_generator_;

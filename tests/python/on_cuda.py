@@ -149,6 +149,30 @@ def test_the_example_of_a_whole_method_gives_the_values_of_the_cpu() -> None:
     torch.testing.assert_close(found, ov.load("gpu/model")(lq), rtol=0, atol=1e-3)
 
 
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, the programs use the CPU")
+@pytest.mark.usefixtures("training_inputs")
+def test_hooks_and_metrics_of_eval_run_on_its_gpu() -> None:
+    seen: set[tuple[str, int]] = set()
+
+    class Noting(ov.Adapter):
+        def after_step(self, z_h: torch.Tensor, z_l: torch.Tensor) -> torch.Tensor:
+            seen.add(("hook", torch.cuda.current_device()))
+            return z_h
+
+    def metric(*_: torch.Tensor) -> float:
+        seen.add(("metric", torch.cuda.current_device()))
+        return 1.0
+
+    ov.register_adapter("noting", lambda *_: Noting())
+    ov.register_metric("noting", metric, higher_is_better=True)
+    write_test_set()
+    train("adapter.name=noting", "train.steps=1")
+    seen.clear()
+    options = "--model=run", "--dataset=set", "--metrics=noting", "--out=out", f"--device={GPU}"
+    assert torch.ops.oasis.eval_main(["paper.py", *options]) == 0
+    assert seen == {("hook", GPU.index), ("metric", GPU.index)}
+
+
 def test_the_pyiqa_helper_makes_its_gpu_the_current_one(monkeypatch: pytest.MonkeyPatch) -> None:
     pyiqa = SimpleNamespace(create_metric=lambda *_, **__: torch.cuda.current_device())
     configs = SimpleNamespace(DEFAULT_CONFIGS={"maclip": {"metric_opts": {"type": "MACLIP"}}})

@@ -1,5 +1,6 @@
 #include "model/oasis/adapter.h"
 
+#include <c10/core/DeviceGuard.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -169,6 +170,7 @@ void load_adapter_state(const Adapter& adapter, const checkpoint::StateDict& sta
 
 at::Tensor run_hook(const HookPlace& place, const at::Tensor& input,
                     const std::function<at::Tensor()>& hook) {
+  const c10::DeviceGuard current_device(input.device());  // A hook may say "cuda" for its GPU.
   const at::Tensor result = with_place_in_errors(place, hook);
   if (result.defined() && result.sizes() == input.sizes() && result.device() == input.device()) {
     // Later layers may work in place on any tensor that autograd does not track.
