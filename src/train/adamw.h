@@ -161,6 +161,7 @@ class AdamW {
   /// Makes the next step that of number `k`, counted from 0. For dry runs.
   void skip_to(std::int64_t k) { steps_ = k; }
 
+  bool has_constant_ema() const { return options_.ema_decay && !ema_warms_up_; }
   bool offloads() const { return placement_.offload; }
 
  private:

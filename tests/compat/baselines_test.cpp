@@ -37,6 +37,7 @@ TEST_P(WithBaselines, ARunResumesWithItsEmaAndItsScores) {
   for (const std::string step : {"0", "2", "4"}) {
     EXPECT_NEAR(logged_score("scored/log.csv", step), logged_score("scored.csv", step), 0.01);
   }
+  EXPECT_THAT(read_file("scored/run.json"), testing::HasSubstr(R"("EMA warm-up":"false")"));
   EXPECT_EQ(shell("ls -d scored/best*"), 0);
   EXPECT_EQ(said(), "scored/best\n") << "the stored score was taken for one of another test set";
 }

@@ -3,6 +3,7 @@
 import json
 import math
 import os
+import re
 import signal
 import sys
 from collections.abc import Iterator, Mapping
@@ -82,6 +83,19 @@ def test_a_run_keeps_the_script_of_each_step_outside_its_models(monkeypatch: pyt
     monkeypatch.delattr(sys.modules["__main__"], "__file__")  # as in a notebook
     train("output=notebook")
     assert not list(Path("notebook").glob("*.py"))
+
+
+def test_a_table_marks_seeds_that_had_other_losses_or_another_script(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
+    test_set = write_test_set()
+    for seed, (text, has_loss) in enumerate([("first", False), ("first", False), ("first", True), ("edited", False)]):
+        Path("paper.py").write_text(text)
+        losses = (lambda _: {"mean": lambda inputs: inputs.video.mean()}) if has_loss else None
+        train(test_set, "train.steps=1", f"seed={seed}", f"output=run{seed}", losses=losses)
+    for other, mark in (("run1", ""), ("run2", "custom losses"), ("run3", "script.py")):
+        run("oasis-eval", "--compare", "ours=run0", f"ours={other}", "--table", "table.md")
+        marks = re.findall(r"ours \(runs differ in (.*?)\)", Path("table.md").read_text(encoding="utf-8"))
+        assert marks[:1] == ([mark] if mark else [])
 
 
 def test_overrides_may_be_a_mapping() -> None:

@@ -157,7 +157,7 @@ ExitCode compare_methods(EvalOptions options) {
     throw_if_interrupted();
     eval::read_source(source);
     if (!source.run.empty())
-      source.settings = stored_settings(train::StoredRun::at_end(source.run));
+      source.settings = compared_settings(train::StoredRun::at_end(source.run));
     if (!source.is_clips()) continue;
     for (const auto& clip : (source.results[""] = evaluate(options, source.path, code)).clips) {
       if (!clip.pictures.frames.empty()) options.evaluation.preferred_clips.push_back(clip.name);

@@ -12,6 +12,7 @@
 #include "train/run/failure_of.h"
 #include "train/run/finished_run.h"
 #include "train/run/run_results.h"
+#include "train/run/stored_settings.h"
 
 namespace oasis::train {
 namespace {
@@ -116,6 +117,7 @@ bool Trainer::Loop::resume() {
   std::optional<TrainingState> saved = checkpointer_.load();
   if (!saved) return false;
   training_.restore(*saved);
+  if (training_.optimizer().has_constant_ema()) state_.settings[kEmaWarmUpSetting] = "false";
   validator_.restore(*saved);
   checkpointer_.continue_from(*saved);
   // If the run is already complete, keep the checkpoint's configuration, so that a custom model is

@@ -1,6 +1,10 @@
 #include "train/run/stored_settings.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "catalogue/saved_runs.h"
 #include "config/canonical_yaml.h"
@@ -57,6 +61,29 @@ config::Settings stored_settings(const StoredRun& run, const std::filesystem::pa
         .first->second.value = value;
   }
   add_contents(run.record, settings);
+  return settings;
+}
+
+config::Settings compared_settings(const StoredRun& run) {
+  config::Settings settings = stored_settings(run);
+  if (settings.empty()) return settings;
+  const auto add = [&settings](const char* key, const std::string& value) {
+    settings[key] = {.value = value, .is_inherited = true};
+  };
+  if (settings.contains("optimizer.ema") && text_of(settings, "optimizer.ema") != "off") {
+    const auto& recorded = run.record.settings;
+    add(kEmaWarmUpSetting,
+        fmt::to_string(!recorded.empty() && !recorded.contains(kEmaWarmUpSetting)));
+  }
+  if (const auto script = run.folder / "script.py"; exists(script)) {
+    add("script.py", fmt::format("hash {:.8}", short_hash(InputIdentity(script, {}).content())));
+  }
+  if (!run.state || !run.state->composition) return settings;
+  const RunComposition& parts = *run.state->composition;
+  std::set<std::string> losses;
+  for (const auto& [step, names] : parts.loss_values) losses.insert(names.begin(), names.end());
+  add("custom losses", fmt::format("[{}]", fmt::join(losses, ", ")));
+  add("custom dataset", fmt::to_string(parts.extensions.contains("samples")));
   return settings;
 }
 

@@ -12,4 +12,13 @@ namespace oasis::train {
 /// the defaults that come from the start model; if it is empty, the run's own models do.
 config::Settings stored_settings(const StoredRun& run, const std::filesystem::path& start = {});
 
+/// A run that a release up to 0.15.0 began keeps its constant EMA decay. When it resumes, it
+/// records this setting as "false".
+inline constexpr const char* kEmaWarmUpSetting = "EMA warm-up";
+
+/// Returns the `stored_settings`, and what else sets runs apart, under keys that no configuration
+/// has: the EMA's warm-up, the script's hash, the names of the custom losses, and whether the
+/// user's program supplied the samples.
+config::Settings compared_settings(const StoredRun& run);
+
 }  // namespace oasis::train

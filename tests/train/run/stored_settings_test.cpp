@@ -55,6 +55,21 @@ TEST_F(StoredSettings, SpellingsAndStatedDefaultsAreNoChange) {
   EXPECT_THAT(train("--out run" + other + timestep), Not(HasSubstr("changed")));
 }
 
+TEST_F(StoredSettings, ATableMarksSeedsWhoseEmaDidNotWarmUp) {
+  const std::string ema = " --set optimizer.ema=0.9";
+  train_scored("new" + ema + " --set seed=1");
+  train_scored("run" + ema);
+  const auto is_marked = [this] {
+    compare("m=new m=run");
+    return read_file("table.md").find("m (runs differ in EMA warm-up") != std::string::npos;
+  };
+  EXPECT_FALSE(is_marked());
+
+  // Release 0.15.0 stored no settings.
+  edit_json(kStep2 + "/state.json", [](auto& state) { state.erase("settings"); });
+  EXPECT_TRUE(is_marked());
+}
+
 TEST_F(StoredSettings, AResumeReportsADefaultThatHasChanged) {
   train("--out run");
   edit_json(kStep2 + "/state.json", [](auto& state) {
