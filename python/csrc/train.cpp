@@ -1,10 +1,8 @@
 // The operators oasis::train and oasis::train_main, which run the trainer with Python's extensions.
-#include <ATen/Context.h>
 #include <c10/core/DeviceGuard.h>
 #include <c10/util/Exception.h>
 #include <torch/library.h>
 
-#include <array>
 #include <cmath>
 #include <cstdint>
 #include <filesystem>
@@ -15,6 +13,7 @@
 
 #include "callbacks.h"
 #include "cli/train/train_command.h"
+#include "core/full_float32.h"
 #include "core/gpu_memory.h"
 #include "core/interrupt_scope.h"
 #include "oasis/core/error.h"
@@ -25,7 +24,6 @@
 #include "train/extensions.h"
 #include "train/loop/reporter.h"
 #include "train/media/rank_device.h"
-#include "train/run/failure_of.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
 #include "train/run/script_copy.h"
@@ -35,50 +33,6 @@
 
 namespace oasis::python {
 namespace {
-
-/// Restores the float32 precision of convolutions and matmuls, which a run in fp32 sets to IEEE for
-/// the whole process.
-class Tf32Guard {
- public:
-  Tf32Guard() {
-    for (Setting& setting : settings_) setting.before = setting.now();
-    // These getters throw if the user has changed `fp32_precision` without the older flags.
-    train::failure_of([this] { cudnn_ = at::globalContext().allowTF32CuDNN(); });
-    train::failure_of([this] { matmul_ = at::globalContext().float32MatmulPrecision(); });
-  }
-  Tf32Guard(const Tf32Guard&) = delete;
-  Tf32Guard& operator=(const Tf32Guard&) = delete;
-
-  // torch keeps its older, general flags beside those of each backend, and checks that they agree.
-  ~Tf32Guard() {
-    at::Context& context = at::globalContext();
-    if (cudnn_) context.setAllowTF32CuDNN(true);
-    if (matmul_ != at::Float32MatmulPrecision::HIGHEST) {
-      context.setFloat32MatmulPrecision(matmul_ == at::Float32MatmulPrecision::HIGH ? "high"
-                                                                                    : "medium");
-    }
-    for (const Setting& setting : settings_) {
-      if (setting.now() == setting.before) continue;
-      context.setFloat32Precision(setting.backend, setting.op, setting.before);
-    }
-  }
-
- private:
-  using Precision = at::Float32Precision;
-  struct Setting {
-    at::Float32Backend backend;
-    at::Float32Op op;
-    Precision before = Precision::NONE;
-
-    Precision now() const { return at::globalContext().float32Precision(backend, op); }
-  };
-
-  std::array<Setting, 3> settings_{{{at::Float32Backend::CUDA, at::Float32Op::CONV},
-                                    {at::Float32Backend::CUDA, at::Float32Op::MATMUL},
-                                    {at::Float32Backend::MKLDNN, at::Float32Op::MATMUL}}};
-  bool cudnn_ = false;
-  at::Float32MatmulPrecision matmul_ = at::Float32MatmulPrecision::HIGHEST;
-};
 
 /// Whether Ctrl-C has stopped the run, whether this is rank 0 and has taken no step, the run's
 /// step, its last loss, and its model folder.

@@ -42,7 +42,7 @@ struct ModelScore {
   std::map<std::string, double> values = {};
   /// For those keys of `values` whose metric a user has registered, the hash of its code.
   std::map<std::string, std::string> code_hashes = {};
-  /// For the same keys, the finite scores of bicubic upscaling.
+  /// For the same keys, the finite scores of bicubic upscaling, signed like `merits`.
   std::map<std::string, double> bicubic_values = {};
 
   /// Returns the hash of the metric `name`, or an empty string if it is not a user's.

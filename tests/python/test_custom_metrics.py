@@ -119,9 +119,9 @@ def test_a_resumed_run_scores_again_after_the_file_of_its_metric_has_changed() -
     settings = write_test_set(), "evaluation.metrics=[level]", "train.best_metric=set/level", "train.steps=1"
     calls: list[Tensor] = []
 
-    def scores_with(value: object) -> tuple[float, float]:
+    def scores_with(value: object, up: bool = True) -> tuple[float, float]:
         Path("level.py").write_text(f"def level(output, reference):\n    calls.append(output)\n    return {value}\n")
-        ov.register_metric("level", runpy.run_path("level.py", {"calls": calls})["level"], higher_is_better=True)
+        ov.register_metric("level", runpy.run_path("level.py", {"calls": calls})["level"], higher_is_better=up)
         calls.clear()
         train(*settings, resume=True)
         bicubic = json.loads(Path("run/evaluation/bicubic/set.json").read_text())
@@ -135,6 +135,30 @@ def test_a_resumed_run_scores_again_after_the_file_of_its_metric_has_changed() -
     assert not list(Path("run").glob("best-before-*"))
     assert scores_with(1) == (1, 1)
     assert best_score()["values"] == {"set/level": 1}
+    scores_with("1  # a distance", up=False)
+    assert best_score()["merits"]["set/level"] == -1
+
+
+def test_a_table_omits_a_metric_whose_definition_differs_between_runs() -> None:
+    settings = write_test_set(), "evaluation.metrics=[psnr, level]", "train.steps=1"
+    for name, value in {"first": "2", "same": "2  # with a comment", "scaled": "3"}.items():
+        Path("level.py").write_text(f"def level(output, reference):\n    return {value}\n")
+        ov.register_metric("level", runpy.run_path("level.py")["level"], higher_is_better=True)
+        train(*settings, f"output={name}")
+    for other in ("same", "scaled"):
+        run("oasis-eval", "--compare", "first", other, "--table", "table.csv")
+        assert ("level" in Path("table.csv").read_text(encoding="utf-8")) == (other == "same")
+
+
+def test_a_metric_may_use_the_flags_of_cudnn_as_pyiqa_does() -> None:
+    def metric(*_: Tensor) -> float:
+        with torch.backends.cudnn.flags(enabled=True, allow_tf32=torch.backends.cudnn.allow_tf32):
+            return float(torch.backends.cudnn.allow_tf32)
+
+    ov.register_metric("flags", metric, higher_is_better=True)
+    train(write_test_set(), "evaluation.metrics=[flags]", "train.steps=1", "precision=bf16")
+    assert logged("evaluation/set/flags")[1] == 0
+    assert torch.backends.cudnn.allow_tf32
 
 
 def test_an_instance_is_put_in_evaluation_mode_and_one_of_torchmetrics_keeps_no_frames(

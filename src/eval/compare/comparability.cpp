@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -20,6 +21,9 @@
 namespace oasis::eval {
 namespace {
 
+/// The key of `EvaluationResult::versions` under which `MetricDefinitions` notes a score.
+std::string bicubic_key(const MetricInfo& column) { return "bicubic " + column.key; }
+
 /// Returns the protocol's choices that affect `column`, and one for each weight file.
 std::vector<ProtocolLine> settings_of(const EvaluationResult& result, const MetricInfo& column) {
   static const std::vector<Metric> metrics = all_metrics({});
@@ -27,6 +31,10 @@ std::vector<ProtocolLine> settings_of(const EvaluationResult& result, const Metr
   std::erase_if(lines, [&](const ProtocolLine& line) { return !affects(line, column); });
   if (!column.code_hash.empty()) {
     lines.push_back({"higher_is_better", fmt::to_string(column.higher_is_better)});
+  }
+  if (const auto score = result.versions.find(bicubic_key(column));
+      score != result.versions.end()) {
+    lines.push_back({"its score for bicubic", score->second});
   }
   for (const Metric& metric : metrics) {
     if (std::ranges::count(metric.columns, column.key, &MetricInfo::key) == 0) continue;
@@ -158,6 +166,22 @@ void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                             reasons.front()));
   }
   notes.insert(notes.end(), reasons.begin(), reasons.end());
+}
+
+void MetricDefinitions::identify(EvaluationResult& result, const EvaluationResult& bicubic) {
+  for (const MetricInfo& metric : result.metrics) {
+    const auto same = std::ranges::find(bicubic.metrics, metric.key, &MetricInfo::key);
+    if (metric.code_hash.empty() || same == bicubic.metrics.end() ||
+        same->code_hash != metric.code_hash || !bicubic.means.contains(metric.key)) {
+      continue;
+    }
+    const double own = bicubic.means.at(metric.key);
+    const auto& [hash, first] = first_.try_emplace(metric.key, metric.code_hash, own).first->second;
+    // Devices round differently, and a protocol may round to four decimals.
+    const bool differs =
+        hash != metric.code_hash && std::abs(own - first) > 1e-3 * std::abs(first) + 2e-4;
+    result.versions[bicubic_key(metric)] = fmt::format("{:.6g}", differs ? own : first);
+  }
 }
 
 void note_other_code(const std::vector<EvaluationResult>& results,

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oasis/eval/results.h"
@@ -32,5 +34,16 @@ std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results
 std::vector<PublishedRow> comparable_rows(std::vector<PublishedRow> published,
                                           const std::vector<EvaluationResult>& scored,
                                           std::vector<std::string>& notes);
+
+/// Tells the definitions of a user's metric apart by the scores that they gave bicubic on one set.
+class MetricDefinitions {
+ public:
+  /// Marks `result`, so that `omit_incomparable_metrics` omits a metric that had another definition
+  /// in an earlier call. `bicubic` is the baseline that the same run has stored.
+  void identify(EvaluationResult& result, const EvaluationResult& bicubic);
+
+ private:
+  std::map<std::string, std::pair<std::string, double>> first_;  ///< code hash and score, by key
+};
 
 }  // namespace oasis::eval

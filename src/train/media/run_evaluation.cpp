@@ -380,7 +380,8 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
         if (column.code_hash.empty()) continue;
         score.code_hashes[name] = column.code_hash;
         if (baseline && baseline->contains(column.key) && std::isfinite(baseline->at(column.key))) {
-          score.bicubic_values[name] = baseline->at(column.key);
+          score.bicubic_values[name] =
+              (column.higher_is_better ? 1 : -1) * baseline->at(column.key);
         }
       }
     }
