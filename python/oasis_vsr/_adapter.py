@@ -107,7 +107,7 @@ class Instance:
         self.buffers = {key: buffer.detach() for key, buffer in module.named_buffers() if key in saved}
         self.frozen = [parameter for parameter in module.parameters() if not parameter.requires_grad]
         self._in_eval = [part for part in module.modules() if not getattr(part, "training", True)]
-        self._is_trained = False
+        self._is_trained = self._awaits_eval = False
         self._seed: int | None = None
 
     @staticmethod
@@ -128,18 +128,38 @@ class Instance:
             shared.data = buffer.detach()
 
     def set_mode(self, training: bool) -> None:
-        """Enters evaluation mode, or the modes that the constructor set."""
-        self._is_trained, self._seed = training, None
-        self.module.train(training)
+        """Enters the modes that the constructor set, or asks for evaluation mode in the next hooks.
+
+        `eval()` may derive state from the weights, as when loralib merges them. So it must follow their loading, and
+        must be undone before the trainer changes or saves them.
+        """
+        self._is_trained, self._awaits_eval, self._seed = training, not training, None
+        if training:
+            self._enter_training()
+
+    def _enter_training(self) -> None:
+        self.module.train(True)
         for part in self._in_eval:
             part.training = False
+
+    def enter_eval(self) -> None:
+        """Enters evaluation mode now, and stays in it."""
+        self.module.train(False)
+        self._awaits_eval = False
 
     def run(self, hook: str, *arguments: object) -> Tensor:
         """Calls one of the hooks."""
         if self._is_trained and self._seed != torch.initial_seed():  # The trainer seeds each micro-batch.
             self._seed = torch.initial_seed()
             seed_generators(stream=1)
-        result = getattr(self.module, hook)(*arguments)
+        if self._awaits_eval and is_training():
+            self.module.train(False)
+            result = getattr(self.module, hook)(*arguments)
+            self._enter_training()
+        else:
+            if self._awaits_eval:
+                self.enter_eval()
+            result = getattr(self.module, hook)(*arguments)
         if not isinstance(result, Tensor):
             raise TypeError(f"{hook} of adapter '{self.name}' must return a tensor, not {type(result).__name__}")
         if not torch.is_inference_mode_enabled():  # Upscaling saves nothing.

@@ -69,6 +69,7 @@ class Network(nn.Module):
         handle = self._native.adapter()
         self._adapter = None if handle is None else Instance.of(handle)
         if self._adapter:
+            self._adapter.enter_eval()
             self.adapter = self._adapter.module
         self.requires_grad_(True)
         for parameter in self._adapter.frozen if self._adapter else ():
@@ -128,8 +129,9 @@ class Network(nn.Module):
         for name, buffer in self.named_buffers():
             buffer.data = state["buffers"][name]
         self.train(state["training"])
-        for name, training in state.get("modes", {}).items():  # A pickle of 0.15.0 has none.
-            self.get_submodule(name).training = training
+        modes = state.get("modes", {})  # A pickle of 0.15.0 has none.
+        for name, module in self.named_modules():
+            module.training = modes.get(name, module.training)
 
     def _share(self, name: str, tensor: Tensor) -> None:
         *path, leaf = name.split(".")

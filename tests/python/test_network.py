@@ -65,6 +65,12 @@ def test_a_copy_has_the_weights_but_does_not_share_them() -> None:
     assert_close([network(LQ), twin(LQ)], [original, changed], rtol=0, atol=0)
 
 
+def test_a_network_with_an_added_submodule_can_be_copied() -> None:
+    network = ov.load("oasis-tiny")
+    network.criterion = torch.nn.L1Loss()
+    assert copy.deepcopy(network)(LQ).equal(network(LQ))
+
+
 def test_the_state_that_0_15_0_pickled_is_restored() -> None:
     network, restored = ov.load("oasis-tiny"), ov.Network.__new__(ov.Network)
     state = {"folder": network.__getstate__()["folder"], "parameters": dict(network.named_parameters())}
