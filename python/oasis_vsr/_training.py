@@ -76,7 +76,7 @@ def is_training() -> bool:
     return _RUNNING.locked()
 
 
-def _read_script() -> bytes:
+def read_script() -> bytes:
     """Returns the source of the program that Python runs, or nothing if it has no file, as in a notebook."""
     try:
         return Path(getattr(sys.modules["__main__"], "__file__", None) or os.devnull).read_bytes()
@@ -97,7 +97,7 @@ def _running(
     os.environ["OASIS_LAUNCHER_PYTHON"] = sys.executable  # for the iqa: metrics of `evaluation`
     vars(_RUN).update(make_losses=losses, make_dataset=dataset, on_step=on_step)
     try:
-        yield losses is not None, dataset is not None, on_step is not None, _read_script()
+        yield losses is not None, dataset is not None, on_step is not None, read_script()
     finally:
         if hasattr(_RUN, "workers"):
             _RUN.workers.close()

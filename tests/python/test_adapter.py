@@ -2,6 +2,7 @@
 
 import copy
 import gc
+import json
 import random
 import sys
 import weakref
@@ -167,6 +168,73 @@ def test_a_finished_run_warns_of_an_edited_script(
         Path("paper.py").write_text(text)
         train(SELECT, "train.steps=1", resume=True)
         assert ("the script has changed" in capfd.readouterr().err) == (text == "edited")
+
+
+@pytest.mark.filterwarnings("ignore:nothing was trained")
+def test_a_finished_run_keeps_its_scores_after_its_adapter_is_edited(monkeypatch: pytest.MonkeyPatch) -> None:
+    def means() -> Any:
+        return json.loads(Path("run/evaluation/set.json").read_text())["means"]
+
+    settings = SELECT, "train.steps=1", write_test_set()
+    train(*settings)
+    before = means()
+    monkeypatch.setattr(Probe, "after_step", lambda self, z_h, z_l: 30 * z_l)
+    train(*settings, "evaluation.metrics=[psnr, ssim]", resume=True)
+    assert "ssim_y" in means()
+    assert means()["psnr_rgb"] == before["psnr_rgb"]
+
+
+class Merging(ov.Adapter):
+    """Like loralib, it adds its trained weight to a frozen one in `eval()`, and subtracts it in `train()`."""
+
+    def __init__(self, settings: Mapping[str, Any], _: ov.DitSizes) -> None:
+        super().__init__()
+        self.merges, self.is_merged = settings["merges"], False
+        self.base = nn.Parameter(torch.tensor(0.0), requires_grad=False)
+        self.update = nn.Parameter(torch.tensor(0.0))
+
+    def train(self, mode: bool = True) -> Any:
+        if self.merges and self.is_merged == mode:
+            self.base.data += -self.update.data if mode else self.update.data
+            self.is_merged = not mode
+        return super().train(mode)
+
+    def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+        return z_h + (self.base if self.is_merged else self.base + self.update)
+
+
+def test_an_adapter_may_merge_its_weights_in_evaluation_mode() -> None:
+    ov.register_adapter("merging", Merging)
+    settings = "adapter.name=merging", "optimizer.adapter_lr=0.1", "optimizer.ema=0.9", "train.validate_every=1"
+    settings += write_test_set(), "data.validation=set/GT"
+    lq = torch.rand(5, 3, 16, 16)
+    results = []
+    for merges in (False, True):
+        model = train(*settings, f"adapter.merges={merges}", f"output={merges}").model
+        frames = ov.upscale(lq, model), ov.load(model)(lq.transpose(0, 1)[None])
+        scores = [logged(name, str(merges)) for name in ("validation/psnr_y", "evaluation/set/psnr_rgb")]
+        results.append((frames, scores))
+    torch.testing.assert_close(results[1], results[0], rtol=0, atol=0)
+
+
+def test_scoring_with_an_edited_adapter_warns_and_keeps_the_earlier_scores(monkeypatch: pytest.MonkeyPatch) -> None:
+    script = f"""
+import sys, oasis_vsr as ov
+sys.path.append({str(Path(__file__).parent)!r})
+from test_adapter import Probe
+ov.register_adapter("probe", Probe)
+ov.main()
+"""
+    Path("paper.py").write_text(script)
+    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
+    write_test_set()
+    train(SELECT, "train.steps=1")
+    command = f"{sys.executable} -s paper.py eval --model run/model --dataset set --metrics psnr --out out --device cpu"
+    assert "another script" not in shell(command)
+    before = Path("out/set.json").read_text()
+    Path("paper.py").write_text(script.replace("ov.main", "del Probe.after_step; ov.main"))
+    assert "run run/script.py instead" in shell(command)
+    assert Path("out/earlier-1/set.json").read_text() == before
 
 
 def test_hooks_that_are_not_overridden_are_not_called(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -23,7 +23,8 @@ bool holds_other_results(const fs::path& file, const infer::ModelRecord& model) 
   if (std::error_code error; !fs::is_regular_file(file, error)) return false;
   auto versions = read_results(file).versions;
   const std::string settings = versions["model_settings"];
-  return versions["model"] != model.text ||
+  const std::string program = versions["model_program"];  // An edited adapter is another model.
+  return versions["model"] != model.text || (!program.empty() && program != model.program) ||
          (!settings.empty() && settings != model.settings.text());
 } catch (const Error&) {
   return true;  // An unreadable file is kept as well.

@@ -17,6 +17,7 @@
 #include "eval/published.h"
 #include "eval/sets/earlier_results.h"
 #include "media/file_kind.h"
+#include "media/result_mark.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
 
@@ -103,9 +104,11 @@ std::int64_t decode_clip(const std::filesystem::path& path, StreamOptions readin
 }
 
 /// Deletes the upscaled clips in `folder`, except where the test set's own file lies there.
-void delete_outputs(const TestSet& set, const std::filesystem::path& folder) {
+void delete_outputs(const TestSet& set, const std::filesystem::path& folder,
+                    bool keeps_intact = false) {
   for (const ClipPair& clip : set.clips) {
     const std::filesystem::path output = output_path(clip, folder);
+    if (keeps_intact && !media::stored_fingerprint(output).empty()) continue;
     std::error_code error;
     if (equivalent(output, clip.input, error) || equivalent(output, clip.reference, error))
       continue;
@@ -274,10 +277,11 @@ Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& 
     rename_earlier_clips(set, folder);
     // An earlier round may have left a damaged clip. `upscale` would take it for a user's file, and
     // refuse to replace it.
-    delete_outputs(set, folder);
+    const bool reuses = std::ranges::count(round.upscaled, round.sets[n]) > 0;
+    delete_outputs(set, folder, /*keeps_intact=*/reuses);
     share.problem = problem_of([&] {
       if (!upscaler) upscaler.emplace(make_model(), job_.model, options);
-      UpscaledSet upscaled = upscaler->upscale(set, folder, /*resume=*/false, clip_done);
+      UpscaledSet upscaled = upscaler->upscale(set, folder, /*resume=*/reuses, clip_done);
       share = {.notes = std::move(upscaled.notes), .downscaled = upscaled.downscaled};
       pairs[n] = std::move(upscaled.pairs);
     });

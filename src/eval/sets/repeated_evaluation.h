@@ -52,6 +52,9 @@ class RepeatedEvaluation {
     /// The baseline's results go into the subfolder `name`, and its upscaled clips are not kept.
     bool is_baseline = false;
     std::vector<std::size_t> sets = {};  ///< indices into `sets()`
+    /// Those of `sets` whose clips an earlier round of this name has upscaled with the same
+    /// weights. These clips are scored as they are, if they still exist.
+    std::vector<std::size_t> upscaled = {};
     int processes = 1;
     std::optional<std::int64_t> step = {};
   };

@@ -67,6 +67,14 @@ std::string score_name(const EvaluatedSet& set, const std::string& key) {
   return utf8_name(set.name + "/" + key);
 }
 
+/// Returns the latest score of `set` if it is that of `step`, on the clips that the set has now.
+std::optional<ModelScore> score_at(const ValidationRecord& record, const EvaluatedSet& set,
+                                   std::int64_t step) {
+  const std::optional<ModelScore> latest = record.of_set(utf8_name(set.name)).latest;
+  const bool fits = latest && latest->step == step && latest->set.identity == set.identity;
+  return fits ? latest : std::nullopt;
+}
+
 /// Like `failure_of`, but the error of a registered metric ends the run, as that of a loss does.
 std::string failure_of_scoring(const std::function<void()>& work) try {
   work();
@@ -125,7 +133,10 @@ eval::EvaluationOptions evaluation_options(const EvaluationConfig& config) {
 }
 
 RunEvaluation::RunEvaluation(const TrainConfig& config, Comm comm)
-    : output_(config.output), best_metric_(config.best.set_score), comm_(std::move(comm)) {
+    : output_(config.output),
+      best_metric_(config.best.set_score),
+      has_adapter_(!config.adapter.empty()),
+      comm_(std::move(comm)) {
   if (comm_.rank() != 0) {
     try_to_take_part([&] { evaluator_ = make_evaluator(config, /*leads=*/false); });
     return;
@@ -248,12 +259,11 @@ std::vector<std::size_t> RunEvaluation::unscored_sets(const ValidationRecord& re
                                                       std::int64_t step) const {
   std::vector<std::size_t> indices;
   for (std::size_t i = 0; const EvaluatedSet& set : reported_sets()) {
-    const std::optional<ModelScore> latest = record.of_set(utf8_name(set.name)).latest;
+    const std::optional<ModelScore> latest = score_at(record, set, step);
     const auto is_scored = [&](const eval::Metric& metric) {
       const eval::MetricInfo& column = metric.columns.front();
       const std::string name = score_name(set, column.key);
-      return latest && latest->step == step && latest->set.identity == set.identity &&
-             latest->merits.contains(name) && latest->code_hash(name) == column.code_hash;
+      return latest && latest->merits.contains(name) && latest->code_hash(name) == column.code_hash;
     };
     if (!std::ranges::all_of(set.metrics, is_scored)) indices.push_back(i);
     ++i;
@@ -286,9 +296,11 @@ void RunEvaluation::claim_memory() {
 std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round round,
                                                              const MakeUpscaler& make_model,
                                                              std::int64_t step) {
-  std::istringstream indices(
-      comm_.all_gather_text(fmt::to_string(fmt::join(round.sets, " "))).front());
-  round.sets.assign(std::istream_iterator<std::size_t>(indices), {});
+  for (std::vector<std::size_t>* list : {&round.sets, &round.upscaled}) {
+    std::istringstream indices(
+        comm_.all_gather_text(fmt::to_string(fmt::join(*list, " "))).front());
+    list->assign(std::istream_iterator<std::size_t>(indices), {});
+  }
   if (round.sets.empty()) return RoundScores();
   round.processes = static_cast<int>(scoring_ranks_.size());
 
@@ -359,9 +371,14 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   std::optional<RoundScores> results = run(
       {.name = kBicubicScores, .is_baseline = true, .sets = sets_without_bicubic()}, bicubic, step);
   if (results) {
-    results = run(
-        {.name = fmt::format("step {}", step), .sets = unscored_sets(record, step), .step = step},
-        make_model, step);
+    Evaluator::Round round{
+        .name = fmt::format("step {}", step), .sets = unscored_sets(record, step), .step = step};
+    // An adapter's code may have been edited since this step was first scored. Only the clips from
+    // that time show the model that was trained.
+    for (const std::size_t i : round.sets) {
+      if (has_adapter_ && score_at(record, reported_sets()[i], step)) round.upscaled.push_back(i);
+    }
+    results = run(std::move(round), make_model, step);
   }
   release_memory(loading_.device);
   SetScores scores;
@@ -398,10 +415,10 @@ std::vector<std::string> RunEvaluation::compare_with_bicubic(const ValidationRec
                                                              std::int64_t step) const {
   std::vector<std::string> lines;
   for (const EvaluatedSet& set : reported_sets()) {
-    const std::optional<ModelScore> own = record.of_set(utf8_name(set.name)).latest;
+    const std::optional<ModelScore> own = score_at(record, set, step);
     const std::optional<Evaluator::Means> bicubic =
         evaluator_->stored_baseline(kBicubicScores, set);
-    if (!bicubic || !own || own->step != step || own->set.identity != set.identity) continue;
+    if (!bicubic || !own) continue;
     std::map<std::string, std::vector<std::string>> by_outcome;
     for (const eval::Metric& metric : set.metrics) {
       const eval::MetricInfo& column = main_column(metric);

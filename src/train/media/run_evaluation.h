@@ -90,6 +90,7 @@ class RunEvaluation final : public TestSets {
 
   std::filesystem::path output_;
   std::string best_metric_;
+  bool has_adapter_;
   Comm comm_;
   std::unique_ptr<Evaluator> evaluator_;  ///< null on a rank that cannot score
   std::vector<int> scoring_ranks_;        ///< those of the latest evaluation

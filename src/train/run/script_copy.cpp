@@ -22,12 +22,17 @@ void keep_script(const TrainConfig& config, const std::string& text) try {
   if (step >= config.steps) {
     if (!exists(copy) || !exists(config.output / "model/adapter.safetensors")) return;
     log::warn(
-        "the script has changed since it trained the run: any new scores use the edited "
-        "adapter, and not that of {}",
+        "the script has changed since it trained the run: any clips that are upscaled now use the "
+        "edited adapter, and not that of {}",
         copy.string());
     return;
   }
-  if (exists(copy)) std::filesystem::rename(copy, unused_name(copy, step));
+  if (exists(copy)) {
+    const std::filesystem::path earlier = unused_name(copy, step);
+    std::filesystem::rename(copy, earlier);
+    if (step > 0)
+      log::warn("the script has changed; steps up to {} used {}", step, earlier.string());
+  }
   write_file(copy, text);
 } catch (const std::exception& error) {
   // A full disk must not end the run here, before it can make room for a checkpoint.
