@@ -68,7 +68,7 @@ void refuse_digit_group(const YamlValue& item) {
   if (digits.size() != 3 || digits.front() != '0') return;
   item.origin.fail(fmt::format(
       "the list has the item {}, because a comma separates items: use _ as a thousands separator, "
-      "and write numbers without leading zeros",
+      "write numbers without leading zeros, and quote names",
       item.text));
 }
 
