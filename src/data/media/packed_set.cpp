@@ -62,9 +62,10 @@ std::optional<std::size_t> SetSources::made_from(const fs::path& path, std::uint
                                                  const std::set<std::string>& hashes,
                                                  const std::set<std::string>& same_size) const {
   const std::string name = utf8_name(path.filename());
+  const bool is_folder = !media::is_video_file(path) && !media::is_image_file(path);
   for (const std::size_t i : candidates(path, bytes)) {
     const SetSource& source = sources_.at(i);
-    if (source.bytes > 0 && source.bytes != bytes) continue;
+    if (source.bytes > 0 && source.bytes != bytes && !is_folder) continue;
     const bool has_hashes = !source.hash.empty() && !hashes.empty();
     if (has_hashes ? hashes.contains(source.hash) && may_be_copy(name, source.file_name, same_size)
                    : source.bytes == bytes && source.file_name == name) {

@@ -45,7 +45,7 @@ class SetSources {
   /// known. `same_size` has the names of all files of that size that those hashes cover.
   std::optional<std::size_t> made_from(const std::filesystem::path& path, std::uintmax_t bytes,
                                        const std::set<std::string>& hashes,
-                                       const std::set<std::string>& same_size = {}) const;
+                                       const std::set<std::string>& same_size) const;
 
  private:
   std::vector<std::size_t> candidates(const std::filesystem::path& path,

@@ -181,9 +181,17 @@ void hold_out_excluded(PackSources& sources, const std::vector<std::string>& ent
     if (!covers(path, clip.relative.value_or(inside))) continue;
     clip.held_out = {clip.name(), path, "data.exclude"};
   }
-  // This is no error, since the clip may have been excluded when the samples were packed.
-  const std::string unused = failure_of([&] { exclusion.require_all_used(); });
-  if (!unused.empty()) warn(unused + ", unless it was already excluded from the packed samples");
+  // An entry may match nothing because its clip was already excluded when the samples were packed.
+  if (failure_of([&] { exclusion.require_all_used(); }).empty()) return;
+  for (const PackedClip& clip : sources.clips) {
+    if (clip.held_out || !covers(clip.source, clip.source)) continue;
+    warn(
+        fmt::format("data.exclude does not leave out {}, since an entry matches only within the "
+                    "folder that was "
+                    "packed: give the whole path of the clip or its folder",
+                    clip.source.string()));
+    return;
+  }
 }
 
 }  // namespace

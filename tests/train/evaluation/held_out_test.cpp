@@ -110,12 +110,12 @@ TEST_F(HeldOutTests, TheSourcesOfAPackedSetAreLeftOutUnderAnyName) {
   write_file("footage/walk/.DS_Store", "not a frame");
   EXPECT_THAT(test::error_of(ExitCode::usage, [&] { trained("footage", with_set); }),
               ::testing::HasSubstr("all clips are left out"));
-  remove(folder_ / "footage/walk/.DS_Store");
   EXPECT_EQ(trained("footage", with("data.check_content=false")), (Names{"run.mkv", "walk"}));
   EXPECT_THAT(warnings_, ::testing::HasSubstr("names the training clips"));
 
   // A namesake with other content is no source.
   ASSERT_EQ(shell("cp -r footage/walk videos/stroll && mv videos/own.mkv videos/run.mkv"), 0);
+  remove(folder_ / "videos/stroll/.DS_Store");
   EXPECT_EQ(trained("videos", with_set), Names{"run.mkv"});
   EXPECT_EQ(trained("videos", with("data.layout=photos")), Names{"run.mkv"});
   EXPECT_EQ(trained("videos", with("data.check_content=false")), Names{"run.mkv"});
@@ -129,6 +129,9 @@ TEST_F(HeldOutTests, TheSourcesOfAPackedSetAreLeftOutUnderAnyName) {
   EXPECT_THAT(test::error_of(ExitCode::usage, [&] { trained("trial", with_set); }),
               ::testing::HasSubstr("or set data.check_content=false"));
   EXPECT_EQ(trained("trial", with("data.check_content=false")), (Names{"run.mkv", "walk"}));
+  remove_all(folder_ / "footage");
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { trained("trial", with_set); }),
+              ::testing::HasSubstr("or set data.check_content=false"));
 }
 
 TEST_F(HeldOutTests, APackWithoutItsSourcesKeepsOtherClipsOfTheSameSize) {
@@ -153,7 +156,9 @@ TEST_F(HeldOutTests, AnExcludedNameMatchesOnlyWithinTheDatasetOfAPack) {
   write_packed(folder_ / "packed", load("old/clips"), 3);
   EXPECT_EQ(trained("packed", exclude), rest);
   EXPECT_EQ(trained("packed", {"data.exclude=clips"}).size(), 3U);
-  EXPECT_THAT(warnings_, ::testing::HasSubstr("is named 'clips'"));
+  EXPECT_THAT(warnings_, ::testing::HasSubstr("data.exclude does not leave out"));
+  EXPECT_EQ(trained("packed", {"data.exclude=never_packed"}).size(), 3U);
+  EXPECT_THAT(warnings_, ::testing::Not(::testing::HasSubstr("data.exclude")));
 
   // Releases up to 0.15.0 recorded no names.
   auto record = read_json(folder_ / "packed/samples.json");
