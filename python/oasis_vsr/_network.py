@@ -107,9 +107,26 @@ class Network(nn.Module):
                 f"a model folder cannot hold the added parameters {', '.join(added[:3])}{', ...' * (len(added) > 3)}: "
                 "use torch.save(network.state_dict(), ...), or keep your layers in an ov.Adapter"
             )
-        if self._adapter:
+        if not self._adapter:
+            self._native.save(os.fspath(folder))
+            return
+        # Models store an adapter as it is in training mode, since `eval()` may merge weights.
+        modes = self._modes()
+        self.adapter.train()
+        try:
             self._adapter.follow_buffers()
-        self._native.save(os.fspath(folder))
+            self._native.save(os.fspath(folder))
+        finally:
+            self._set_modes(modes)
+
+    def _modes(self) -> dict[str, bool]:
+        return {name: module.training for name, module in self.named_modules()}
+
+    def _set_modes(self, modes: dict[str, bool]) -> None:
+        if self._adapter:
+            self.adapter.train(modes.get("adapter", self.training))
+        for name, module in self.named_modules():
+            module.training = modes.get(name, self.training)
 
     def __getstate__(self) -> dict[str, Any]:
         """Supports `copy.deepcopy` and pickle. The copy reloads the model folder or checkpoint, which must exist."""
@@ -118,20 +135,20 @@ class Network(nn.Module):
             "parameters": dict(self.named_parameters()),
             "buffers": dict(self.named_buffers()),
             "training": self.training,
-            "modes": {name: module.training for name, module in self.named_modules()},
+            "modes": self._modes(),
         }
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         Network.__init__(self, state["folder"])
+        self.training = state["training"]
+        modes = state.get("modes", {})  # A pickle of 0.15.0 has none.
+        self._set_modes(modes)  # A change of mode may alter the weights, so it must precede their assignment.
         for name, value in state["parameters"].items():
             self._shared[name].data = value.data
             self._shared[name].requires_grad_(value.requires_grad)
         for name, buffer in self.named_buffers():
             buffer.data = state["buffers"][name]
-        self.train(state["training"])
-        modes = state.get("modes", {})  # A pickle of 0.15.0 has none.
-        for name, module in self.named_modules():
-            module.training = modes.get(name, module.training)
+        self._set_modes(modes)  # This renews what `eval()` caches.
 
     def _share(self, name: str, tensor: Tensor) -> None:
         *path, leaf = name.split(".")

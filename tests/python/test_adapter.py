@@ -216,6 +216,11 @@ def test_an_adapter_may_merge_its_weights_in_evaluation_mode() -> None:
         results.append((frames, scores))
     torch.testing.assert_close(results[1], results[0], rtol=0, atol=0)
 
+    network = ov.load(model)
+    network.save("saved")
+    for twin in (ov.load("saved"), copy.deepcopy(network), copy.deepcopy(network.train())):
+        torch.testing.assert_close(twin(lq.transpose(0, 1)[None]), frames[1])
+
 
 def test_scoring_with_an_edited_adapter_warns_and_keeps_the_earlier_scores(monkeypatch: pytest.MonkeyPatch) -> None:
     script = f"""
