@@ -20,7 +20,8 @@ def _warn_of_another_script() -> None:
         return
     for run in (model, *model.parents[:2]):  # It may name the run, its model/ or best/, or a checkpoint.
         copy = run / "script.py"
-        if copy.is_file() and any(run.glob("*/adapter.safetensors")) and copy.read_bytes() != read_script():
+        has_adapter = (run / "run.json").is_file() and any(run.glob("*/adapter.safetensors"))
+        if has_adapter and copy.is_file() and copy.read_bytes() != read_script():
             warnings.warn(
                 f"{model} was trained by another script than this one. If the adapter has changed since, the output "
                 f"is wrong: run {copy} instead",

@@ -178,9 +178,12 @@ def test_a_finished_run_keeps_its_scores_after_its_adapter_is_edited(monkeypatch
     settings = SELECT, "train.steps=1", write_test_set()
     train(*settings)
     before = means()
-    monkeypatch.setattr(Probe, "after_step", lambda self, z_h, z_l: 30 * z_l)
+    monkeypatch.setattr(Probe, "after_step", lambda self, z_h, z_l: 300 * z_l)
     train(*settings, "evaluation.metrics=[psnr, ssim]", resume=True)
     assert "ssim_y" in means()
+    assert means()["psnr_rgb"] == before["psnr_rgb"]
+    Path("run/evaluation/set/a.mkv").unlink()
+    train(*settings, "evaluation.metrics=[psnr, edges]", resume=True)
     assert means()["psnr_rgb"] == before["psnr_rgb"]
 
 

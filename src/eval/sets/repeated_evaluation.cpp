@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <system_error>
 #include <utility>
 
@@ -125,6 +126,25 @@ void remove_empty_folders(const TestSet& set, const std::filesystem::path& folde
       if (is_directory(symlink_status(folder / below, error))) remove(folder / below, error);
     }
   }
+}
+
+/// Describes a built-in score in which `now` differs from the results of the same step in `file`,
+/// or returns "". Other tiles and another device move a score by much less.
+std::string find_changed_score(const std::filesystem::path& file, const EvaluationResult& now) try {
+  const EvaluationResult stored = read_results(file);
+  for (const MetricInfo& metric : stored.metrics) {
+    if (stored.step != now.step || !metric.code_hash.empty()) continue;
+    if (!stored.means.contains(metric.key) || !now.means.contains(metric.key)) continue;
+    const double before = stored.means.at(metric.key), after = now.means.at(metric.key);
+    if (std::abs(after - before) <= 1e-3 * std::max(std::abs(before), 1.0)) continue;
+    return fmt::format(
+        "its {} would change from {:.4f} to {:.4f}, so the stored scores are kept. Score the run "
+        "with the adapter's code that trained it",
+        metric.key, before, after);
+  }
+  return {};
+} catch (const Error&) {
+  return {};  // The file is missing or damaged.
 }
 
 /// Runs `work`, and returns the first line of its error, or "". An interruption and the error of a
@@ -385,6 +405,10 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
     if (code != ExitCode::done) return {.problem = problem};
     // The metric can never score this clip, like the warping error of a single frame.
     log::warn("{} gets no {}, because {}", set.name, column.key, problem);
+  }
+  if (std::ranges::any_of(round.upscaled, [&](std::size_t i) { return &sets_[i] == &set; })) {
+    std::string change = find_changed_score(folder_of(round) / (set.name + ".json"), result);
+    if (!change.empty()) return {.problem = std::move(change)};
   }
   write_set_results(folder_of(round), scored);
   const auto paper = std::ranges::find(result.published, "OASIS", &PublishedRow::method);
