@@ -171,20 +171,23 @@ def test_a_finished_run_warns_of_an_edited_script(
 
 
 @pytest.mark.filterwarnings("ignore:nothing was trained")
-def test_a_finished_run_keeps_its_scores_after_its_adapter_is_edited(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_finished_run_keeps_its_scores_after_its_adapter_is_edited() -> None:
     def means() -> Any:
         return json.loads(Path("run/evaluation/set.json").read_text())["means"]
 
     settings = SELECT, "train.steps=1", write_test_set()
     train(*settings)
     before = means()
-    monkeypatch.setattr(Probe, "after_step", lambda self, z_h, z_l: 300 * z_l)
+    ov.register_adapter("probe", type("Edited", (Probe,), {"after_step": lambda self, z_h, z_l: 300 * z_l}))
     train(*settings, "evaluation.metrics=[psnr, ssim]", resume=True)
     assert "ssim_y" in means()
     assert means()["psnr_rgb"] == before["psnr_rgb"]
     Path("run/evaluation/set/a.mkv").unlink()
     train(*settings, "evaluation.metrics=[psnr, edges]", resume=True)
     assert means()["psnr_rgb"] == before["psnr_rgb"]
+    ov.register_adapter("probe", Probe)
+    train(*settings, "evaluation.metrics=[psnr, edges]", resume=True)
+    assert "edges" in means()
 
 
 class Merging(ov.Adapter):

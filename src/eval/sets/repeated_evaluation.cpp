@@ -408,7 +408,10 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
   }
   if (std::ranges::any_of(round.upscaled, [&](std::size_t i) { return &sets_[i] == &set; })) {
     std::string change = find_changed_score(folder_of(round) / (set.name + ".json"), result);
-    if (!change.empty()) return {.problem = std::move(change)};
+    if (!change.empty()) {
+      delete_outputs(set, folder_of(round) / set.name);  // They are not those of the stored scores.
+      return {.problem = std::move(change)};
+    }
   }
   write_set_results(folder_of(round), scored);
   const auto paper = std::ranges::find(result.published, "OASIS", &PublishedRow::method);
