@@ -211,8 +211,8 @@ class Merging(ov.Adapter):
 
 def test_an_adapter_may_merge_its_weights_in_evaluation_mode() -> None:
     ov.register_adapter("merging", Merging)
-    settings = "adapter.name=merging", "optimizer.adapter_lr=0.1", "optimizer.ema=0.9", "train.validate_every=1"
-    settings += write_test_set(), "data.validation=set/GT"
+    settings = ["adapter.name=merging", "optimizer.adapter_lr=0.1", "optimizer.ema=0.9", "train.validate_every=1"]
+    settings += [write_test_set(), "data.validation=set/GT"]
     lq = torch.rand(5, 3, 16, 16)
     results = []
     for merges in (False, True):
