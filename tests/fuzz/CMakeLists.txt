@@ -46,12 +46,12 @@ function(fuzzers library)
 endfunction()
 
 parsers(common tests/fuzz/harness.cpp tests/support/temporary_folder.cpp src/core/files/read_file.cpp
-        src/core/files/json_file.cpp src/core/files/stand_in.cpp src/core/files/home_path.cpp
+        src/core/files/json_file.cpp src/core/files/stand_in.cpp src/core/files/home_path.cpp src/core/url.cpp
         DEPS fmt::fmt nlohmann_json::nlohmann_json)
-parsers(support src/core/log.cpp src/core/terminal.cpp src/core/url.cpp src/core/background_job.cpp src/core/duration.cpp
+parsers(support src/core/log.cpp src/core/terminal.cpp src/core/background_job.cpp src/core/duration.cpp
         src/core/progress*.cpp src/core/recent_speed.cpp src/core/work_stage.cpp src/core/work_step.cpp
         src/core/files/write_file.cpp src/core/files/bundled_models.cpp src/core/files/installation.cpp
-        src/core/files/input_identity.cpp src/core/files/sha256.cpp DEPS spdlog::spdlog OpenSSL::Crypto)
+        src/core/files/input_identity.cpp src/core/files/sha256.cpp DEPS common spdlog::spdlog OpenSSL::Crypto)
 target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, and is slow to instrument
 
 parsers(config tests/fuzz/targets/config.cpp src/config/*.cpp DEPS common yaml-cpp)
@@ -62,7 +62,7 @@ fuzzers(patterns mask_expression)
 
 parsers(media tests/fuzz/targets/media.cpp src/media/image/exif.cpp src/media/image/exif_thumbnail.cpp
         src/media/image/image_header.cpp src/media/image/tiff_directories.cpp src/media/image/undeveloped.cpp
-        src/media/file_kind.cpp src/media/archive.cpp src/media/image/photo_folder.cpp
+        src/media/image/alpha_kind.cpp src/media/file_kind.cpp src/media/archive.cpp src/media/image/photo_folder.cpp
         src/media/image/heif_reader.cpp src/media/image/result_image.cpp src/media/result_mark.cpp
         src/media/encode/packet_store.cpp src/media/encode/parameter_sets.cpp src/media/av_handles.cpp
         src/jobs/resume/journal.cpp DEPS common support PkgConfig::FFMPEG PkgConfig::HEIF ZLIB::ZLIB)
