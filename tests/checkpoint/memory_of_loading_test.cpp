@@ -1,4 +1,5 @@
 #include <ATen/Functions.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <string>
@@ -22,6 +23,10 @@ using testing::status_bytes;
 constexpr std::int64_t mebibyte = 1 << 20;
 constexpr std::int64_t tensors = 8;
 constexpr std::int64_t elements = 2 * mebibyte;
+
+// By default, glibc raises this threshold after a large block is freed. Tensors then come from the
+// heap, which does not always reuse a freed aligned block, so the peak would depend on other tests.
+[[maybe_unused]] const int tensors_are_mapped = mallopt(M_MMAP_THRESHOLD, mebibyte);
 
 std::filesystem::path write_model(const std::filesystem::path& folder, at::ScalarType dtype) {
   StateDict state;
