@@ -14,8 +14,8 @@
 #include "callbacks.h"
 #include "cli/train/train_command.h"
 #include "core/full_float32.h"
-#include "core/gpu_memory.h"
 #include "core/interrupt_scope.h"
+#include "gpu_limit_guard.h"
 #include "oasis/core/error.h"
 #include "oasis/train/trainer.h"
 #include "programs.h"
@@ -70,10 +70,10 @@ Outcome train_here(const std::string& config, const std::vector<std::string>& ov
                    bool has_on_step, std::string script) try {
   const InterruptScope interrupt;
   const Tf32Guard tf32;
+  const GpuLimitGuard limit;  // The run may end during an evaluation.
   const PythonRun run(has_losses, has_dataset, has_on_step, std::move(script));
   return train_to_the_end(config, overrides, device, resume, run);
 } catch (const Error& error) {
-  restore_gpu_limits();  // The run may have ended during an evaluation.
   rethrow_python_cause(error);
   if (error.code() == ExitCode::interrupted) return {true, false, 0, 0.0, ""};
   const std::string message = in_python_terms(error.what());

@@ -16,6 +16,7 @@
 #include "call_scope.h"
 #include "core/full_float32.h"
 #include "core/precision.h"
+#include "gpu_limit_guard.h"
 #include "infer/run/upscale_run.h"
 #include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/default_precision.h"
@@ -56,6 +57,7 @@ std::string default_model_for(const at::Tensor& lq) {
   const c10::InferenceMode ordinary_tensors(false);
   const at::NoGradGuard no_grad;
   const c10::DeviceGuard on_device(lq.device());
+  const GpuLimitGuard limit;
   jobs::ModelTask task;
   task.loading = {lq.device(), precision_from("", lq.device())};
   task.source = {.width = lq.size(3), .height = lq.size(2)};
@@ -94,6 +96,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
     const c10::InferenceMode ordinary_tensors(false);
     const at::NoGradGuard no_grad;
     const c10::DeviceGuard on_device(options_.device);
+    const GpuLimitGuard limit;
     const FullFloat32 precision(lq.is_cuda() && options_.precision == at::kFloat);
     const at::Tensor frames = unit_range_on_cpu(lq);
     TORCH_CHECK_VALUE(!has_nan(frames), "lq contains NaN");

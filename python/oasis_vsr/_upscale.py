@@ -1,8 +1,6 @@
 """The pipeline of oasis-infer: scene cuts, chunks, tiles, colour correction and deflickering."""
 
-import contextlib
 import os
-from collections.abc import Iterator
 
 import torch
 from torch import Tensor
@@ -10,32 +8,17 @@ from torch import Tensor
 from ._library import StrPath, call, check_tensors
 
 
-@contextlib.contextmanager
-def _keeping_memory_limit(device: torch.device) -> Iterator[None]:
-    """Restores the process's VRAM limit on exit, because the memory planner sets it to the VRAM that is free."""
-    if device.type != "cuda":
-        yield
-        return
-    fraction = torch.cuda.get_per_process_memory_fraction(device)
-    try:
-        yield
-    finally:
-        torch.cuda.set_per_process_memory_fraction(fraction, device)
-
-
 class Upscaler:
     """A model that stays loaded for many clips. `upscale` describes the arguments."""
 
     def __init__(self, model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dtype | None = None) -> None:
         self.device = torch.empty(0, device=device).device  # resolves "cuda" to an indexed device
-        with _keeping_memory_limit(self.device):
-            self._native = call(torch.classes.oasis.Upscaler, os.fspath(model), self.device, dtype)
+        self._native = call(torch.classes.oasis.Upscaler, os.fspath(model), self.device, dtype)
 
     def __call__(self, lq: Tensor, *, chunk: int | None = None, tile: tuple[int, int] | None = None) -> Tensor:
         """Upscales a clip that is on the model's device."""
         check_tensors(lq=lq)
-        with _keeping_memory_limit(self.device):
-            sr: Tensor = call(self._native.upscale, lq, chunk, list(tile or ()))
+        sr: Tensor = call(self._native.upscale, lq, chunk, list(tile or ()))
         return sr
 
 
@@ -64,6 +47,5 @@ def upscale(
     if lq.device.type not in ("cpu", "cuda"):
         raise ValueError(f"lq must be on the CPU or a CUDA GPU, not on {lq.device}")
     if model is None:
-        with _keeping_memory_limit(lq.device):
-            model = str(call(torch.ops.oasis.default_model, lq))
+        model = str(call(torch.ops.oasis.default_model, lq))
     return Upscaler(model, device=lq.device, dtype=dtype)(lq, chunk=chunk, tile=tile)

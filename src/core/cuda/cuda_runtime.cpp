@@ -8,6 +8,7 @@
 #include <cuda_runtime_api.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 
 #include "core/cuda/inside_python.h"
@@ -64,7 +65,8 @@ void limit_gpu_memory(c10::DeviceIndex index, double fraction) {
 }
 
 double gpu_memory_limit(c10::DeviceIndex index) {
-  return c10::cuda::CUDACachingAllocator::getMemoryFraction(index);
+  // Without a limit, the cudaMallocAsync backend reports far more than the 1 that it accepts.
+  return std::min(1.0, c10::cuda::CUDACachingAllocator::getMemoryFraction(index));
 }
 
 bool try_pin_pages(void* address, std::size_t bytes, c10::Device device) {
