@@ -26,24 +26,38 @@ namespace {
 
 /// A GPU's memory limit before `claim_gpu_memory` replaced it, and after.
 struct ReplacedLimit {
-  double before = 1, after = -1;
+  double before = 1, after = 1;
 };
 
 std::mutex replaced_limits_mutex;
 std::map<c10::DeviceIndex, ReplacedLimit> replaced_limits;
 
-void replace_gpu_limit(c10::DeviceIndex index, double fraction) {
+/// Returns the fraction of a GPU's VRAM that the user allows this process, even during a claim.
+double users_gpu_limit(c10::DeviceIndex index) {
   const std::lock_guard lock(replaced_limits_mutex);
-  ReplacedLimit& limit = replaced_limits[index];
+  const double now = gpu_memory_limit(index);
+  const auto replaced = replaced_limits.find(index);
   // A limit other than the last claim's is the user's.
-  if (const double now = gpu_memory_limit(index); now != limit.after) limit.before = now;
-  limit_gpu_memory(index, fraction);
-  limit.after = gpu_memory_limit(index);
+  const bool is_claim = replaced != replaced_limits.end() && now == replaced->second.after;
+  return is_claim ? replaced->second.before : now;
 }
 
-}  // namespace
+void replace_gpu_limit(c10::DeviceIndex index, double fraction) {
+  const double before = users_gpu_limit(index);
+  const std::lock_guard lock(replaced_limits_mutex);
+  limit_gpu_memory(index, fraction);
+  replaced_limits[index] = {before, gpu_memory_limit(index)};
+}
 
-FreeVram free_vram(c10::Device device) {
+/// What the driver and LibTorch's allocator report of a GPU, in bytes.
+struct VramReading {
+  c10::DeviceIndex index = 0;
+  FreeVram whole;  ///< regardless of the user's limit
+  std::int64_t allocated = 0, reserved = 0;
+  std::int64_t allowed = 0;  ///< the user's limit on `reserved`
+};
+
+VramReading read_vram(c10::Device device) {
   if (!device.is_cuda() || !at::hasCUDA()) {
     throw Error(fmt::format("the memory of '{}' is not known", device.str()));
   }
@@ -51,11 +65,26 @@ FreeVram free_vram(c10::Device device) {
   const bool shared = try_gpu_properties(device).value_or(GpuProperties()).shares_ram;
   at::globalContext().lazyInitDevice(c10::kCUDA);
   const c10::DeviceGuard guard(device);
+  const c10::DeviceIndex index = guard.current_device().index();
   c10::DeviceAllocator& allocator = *c10::getDeviceAllocator(c10::kCUDA);
   allocator.emptyCache();
-  const auto [free, total] = allocator.getMemoryInfo(guard.current_device().index());
-  return {shared ? available_memory() : static_cast<std::int64_t>(free),
-          static_cast<std::int64_t>(total), shared};
+  const auto [free, total] = allocator.getMemoryInfo(index);
+  const auto stats = allocator.getDeviceStats(index);
+  return {
+      .index = index,
+      .whole = {shared ? available_memory() : static_cast<std::int64_t>(free),
+                static_cast<std::int64_t>(total), shared},
+      .allocated = stats.allocated_bytes.front().current,
+      .reserved = stats.reserved_bytes.front().current,
+      .allowed = static_cast<std::int64_t>(users_gpu_limit(index) * static_cast<double>(total))};
+}
+
+}  // namespace
+
+FreeVram free_vram(c10::Device device) {
+  const VramReading vram = read_vram(device);
+  const std::int64_t left = std::max<std::int64_t>(0, vram.allowed - vram.reserved);
+  return {std::min(vram.whole.free, left), vram.allowed, vram.whole.shared};
 }
 
 void restore_gpu_limits() {
@@ -77,18 +106,17 @@ void release_memory(c10::Device device) {
 }
 
 GpuMemory claim_gpu_memory(c10::Device device, std::int64_t most) {
-  const auto [unused, total, shared] = free_vram(device);
+  const auto [index, whole, allocated, reserved, allowed] = read_vram(device);
+  const auto [unused, total, shared] = whole;
   // The driver needs some VRAM to load each kernel's code at its first launch. Shared RAM must also
   // hold the video codecs, and keep the system running.
   const std::int64_t spared = shared ? total / 20 : std::int64_t{128} << 20;
-  const c10::DeviceIndex index = c10::DeviceGuard(device).current_device().index();
-  const auto stats = c10::getDeviceAllocator(c10::kCUDA)->getDeviceStats(index);
-  const std::int64_t reserved = stats.reserved_bytes.front().current;
-  const std::int64_t available = std::max<std::int64_t>(0, std::min(most, unused - spared));
-  replace_gpu_limit(
-      index, std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)));
-  return {stats.allocated_bytes.front().current, available,
-          shared ? 0 : std::max<std::int64_t>(0, total - unused - reserved), shared};
+  const std::int64_t available =
+      std::max<std::int64_t>(0, std::min({most, unused - spared, allowed - reserved}));
+  const std::int64_t limit = std::min(reserved + available, allowed);
+  replace_gpu_limit(index, static_cast<double>(limit) / static_cast<double>(total));
+  return {allocated, available, shared ? 0 : std::max<std::int64_t>(0, total - unused - reserved),
+          shared};
 }
 
 bool is_out_of_memory(const std::exception& error) {

@@ -7,7 +7,7 @@
 
 namespace oasis {
 
-/// A GPU's free and total VRAM, in bytes.
+/// A GPU's free and total VRAM in bytes, both within any limit that the user has given LibTorch.
 struct FreeVram {
   std::int64_t free = 0, total = 0;
   /// Whether the VRAM is the host's RAM. `free` is then `available_memory`, because the driver's
