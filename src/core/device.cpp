@@ -145,8 +145,13 @@ c10::ScalarType convolution_precision(c10::ScalarType precision, c10::Device dev
 
 void set_tf32_for(const std::string& name) {
   if (name != "fp32") return;
-  at::globalContext().setAllowTF32CuDNN(false);
-  at::globalContext().setFloat32MatmulPrecision("highest");  // for cuBLAS and oneDNN
+  // A user's code may read torch's older flags, which throws unless they agree with the newer.
+  at::Context& context = at::globalContext();
+  context.setAllowTF32CuDNN(false);
+  context.setFloat32MatmulPrecision("highest");  // for cuBLAS and oneDNN
+  // cuDNN now inherits this setting, which would otherwise follow `torch.backends.fp32_precision`.
+  context.setFloat32Precision(at::Float32Backend::CUDA, at::Float32Op::ALL,
+                              at::Float32Precision::IEEE);
 }
 
 std::string precision_name(c10::ScalarType type) {

@@ -5,6 +5,8 @@
 #include <array>
 #include <optional>
 
+#include "core/precision.h"
+
 namespace oasis {
 
 /// Restores the float32 precision of convolutions and matmuls, which a run in fp32 sets to IEEE for
@@ -37,8 +39,11 @@ class Tf32Guard {
                                                                                     : "medium");
     }
     for (const Setting& setting : settings_) {
-      if (setting.now() == setting.before) continue;
-      context.setFloat32Precision(setting.backend, setting.op, setting.before);
+      // torch does not say whether a value was inherited, so inheriting (NONE) is tried first.
+      for (const Precision value : {Precision::NONE, setting.before}) {
+        if (setting.now() == setting.before) break;
+        context.setFloat32Precision(setting.backend, setting.op, value);
+      }
     }
   }
 
@@ -52,7 +57,9 @@ class Tf32Guard {
     Precision now() const { return at::globalContext().float32Precision(backend, op); }
   };
 
-  std::array<Setting, 4> settings_{{{at::Float32Backend::CUDA, at::Float32Op::CONV},
+  /// The first is restored first, because the next three may inherit it.
+  std::array<Setting, 5> settings_{{{at::Float32Backend::CUDA, at::Float32Op::ALL},
+                                    {at::Float32Backend::CUDA, at::Float32Op::CONV},
                                     {at::Float32Backend::CUDA, at::Float32Op::RNN},
                                     {at::Float32Backend::CUDA, at::Float32Op::MATMUL},
                                     {at::Float32Backend::MKLDNN, at::Float32Op::MATMUL}}};
@@ -66,15 +73,7 @@ class FullFloat32 {
   explicit FullFloat32(bool needed) {
     if (!needed) return;
     restored_.emplace();
-    // A user's metric may read torch's older flags, which throws unless they agree with the newer.
-    at::Context& context = at::globalContext();
-    context.setAllowTF32CuDNN(false);
-    context.setFloat32MatmulPrecision("highest");
-    for (const auto op : {at::Float32Op::CONV, at::Float32Op::RNN}) {
-      if (context.float32Precision(at::Float32Backend::CUDA, op) == at::Float32Precision::TF32) {
-        context.setFloat32Precision(at::Float32Backend::CUDA, op, at::Float32Precision::IEEE);
-      }
-    }
+    set_tf32_for("fp32");
   }
 
  private:
