@@ -19,6 +19,11 @@ from test_attention import GRID, masked, operands, routed, with_gradients
 from test_losses import l1_with_own_backward
 
 GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # With two GPUs, this is not the current device.
+UPSCALE_WITHOUT_A_LIMIT = """
+import torch, oasis_vsr as ov
+ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny")
+assert torch.cuda.get_per_process_memory_fraction() >= 1
+"""
 PIN_BEYOND_THE_LIMIT = """
 import os, torch, oasis_vsr as ov
 ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny").cpu()
@@ -189,12 +194,20 @@ def test_a_wrong_device_is_named() -> None:
         ov.attention(q.to(GPU), q, q, grid=GRID, patterns="window")
 
 
+def run_in_new_process(code: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    """If the tests run under the mock, `code` runs under it without values, which must copy Python's tensors too."""
+    dry = os.environ | variables | {"LD_PRELOAD": os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")}
+    command = [sys.executable, "-c", code]
+    return subprocess.run(command, cwd=Path(ov.__file__).parents[1], env=dry, capture_output=True, text=True)
+
+
+def test_upscaling_works_with_cuda_malloc_async() -> None:
+    done = run_in_new_process(UPSCALE_WITHOUT_A_LIMIT, PYTORCH_CUDA_ALLOC_CONF="backend:cudaMallocAsync")
+    assert done.returncode == 0, done.stderr
+
+
 @pytest.mark.skipif(Path("/dev/dxg").exists(), reason="under WSL the package falls back to pageable memory")
 def test_the_pinned_allocator_of_torch_is_kept() -> None:
-    # In a process of its own, so that the refused allocation cannot affect other tests. It runs under the mock without
-    # values, which must be able to copy Python's tensors too.
-    dry = os.environ | {"LD_PRELOAD": os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")}
-    command = [sys.executable, "-c", PIN_BEYOND_THE_LIMIT]
-    done = subprocess.run(command, cwd=Path(ov.__file__).parents[1], env=dry, capture_output=True, text=True)
+    done = run_in_new_process(PIN_BEYOND_THE_LIMIT)  # The refused allocation must not affect other tests.
     assert "refused" in done.stdout, done.stderr  # The programs' allocator would return pageable memory.
     assert done.returncode == 0, done.stderr

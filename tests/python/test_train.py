@@ -214,6 +214,25 @@ def test_the_settings_of_the_process_neither_change_nor_affect_the_run() -> None
     assert weights() == weights("plain")
 
 
+def test_a_run_in_fp32_overrides_the_general_tf32_setting_and_restores_it() -> None:
+    backends: Any = torch.backends
+    seen = set()
+
+    def precisions() -> set[str]:
+        return {backends.cudnn.conv.fp32_precision, backends.cuda.matmul.fp32_precision}
+
+    def on_step(_: ov.StepInfo) -> None:
+        seen.update(precisions())
+        with backends.cudnn.flags():  # On exit, this makes convolutions inherit their precision again.
+            pass
+
+    with backends.flags(fp32_precision="tf32"):
+        train(on_step=on_step)
+        assert seen == {"ieee"}
+        assert precisions() == {"tf32"}
+    assert backends.cudnn.fp32_precision == backends.cuda.matmul.fp32_precision == "none"
+
+
 @pytest.mark.parametrize("precision", ["high", "medium"])
 def test_a_run_in_fp32_sets_the_matmul_precision_only_while_it_lasts(precision: str) -> None:
     seen: list[str] = []

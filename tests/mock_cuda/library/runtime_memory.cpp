@@ -1,6 +1,8 @@
 // The CUDA runtime: allocations and copies.
 #include <algorithm>
+#include <bit>
 #include <cmath>
+#include <cstdint>
 #include <cstring>
 
 #include "allocations.h"
@@ -77,6 +79,28 @@ cudaError_t cudaFree(void* address) {
 }
 
 cudaError_t cudaFreeHost(void* address) { return cudaFree(address); }
+
+// For LibTorch's cudaMallocAsync backend. A device's pool caches nothing, and its handle is the
+// device's number plus one.
+cudaError_t cudaDeviceGetDefaultMemPool(cudaMemPool_t* pool, int device) {
+  return answer(pool, std::bit_cast<cudaMemPool_t>(std::intptr_t{device} + 1));
+}
+
+/// LibTorch reads only the bytes that are used and reserved, now and at their peak.
+cudaError_t cudaMemPoolGetAttribute(cudaMemPool_t pool, cudaMemPoolAttr /*which*/, void* value) {
+  const auto device = static_cast<int>(std::bit_cast<std::intptr_t>(pool) - 1);
+  return answer(static_cast<std::uint64_t*>(value), mock::allocated_bytes(device));
+}
+
+cudaError_t cudaMemPoolSetAttribute(cudaMemPool_t, cudaMemPoolAttr, void*) { return cudaSuccess; }
+
+cudaError_t cudaMemPoolTrimTo(cudaMemPool_t, std::size_t) { return cudaSuccess; }
+
+cudaError_t cudaMallocAsync(void** address, std::size_t bytes, cudaStream_t /*stream*/) {
+  return cudaMalloc(address, bytes);
+}
+
+cudaError_t cudaFreeAsync(void* address, cudaStream_t /*stream*/) { return cudaFree(address); }
 
 cudaError_t cudaMemGetInfo(std::size_t* free, std::size_t* total) {
   answer(free, mock::gpu().shares_ram() ? mock::unused_host_bytes() : free_bytes());
