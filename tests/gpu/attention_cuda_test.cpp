@@ -13,8 +13,7 @@
 #include "core/gpu_generation.h"
 #include "nn/attention/dense_attention.h"
 #include "nn/attention/routed_attention.h"
-#include "nn/cuda/block_attention_cuda.h"
-#include "nn/cuda_kernels.h"
+#include "nn/custom_kernels.h"
 
 namespace oasis::nn {
 namespace {
@@ -72,7 +71,7 @@ TEST_F(AttentionOnAmpere, WindowsOfLargeGridsMatchThePlainKernel) {
   for (const TokenGrid& grid : {TokenGrid{9, 45, 80}, TokenGrid{5, 20, 40}}) {
     const auto packed = torch::randn({1, grid.count(), 3, 12, 128}, at::kCUDA).to(at::kBFloat16);
     const auto run = [&](const at::Tensor& x) {
-      return window_forward_cuda(x.select(2, 0), x.select(2, 1), x.select(2, 2), grid, {});
+      return window_attention_forward(x.select(2, 0), x.select(2, 1), x.select(2, 2), grid, {});
     };
     const auto found = run(packed), expected = run(packed.to(at::kFloat));
     EXPECT_LT((found.out - expected.out).abs().max().item<double>(), 2e-2);
@@ -108,9 +107,10 @@ TEST_F(AttentionOnAmpere, BlocksSeeTheKeysOfTheirLists) {
   const auto parts = [](const at::Tensor& x) {
     return std::vector<at::Tensor>{x.narrow(0, 0, 1).cuda(), x.narrow(0, 1, 2).cuda()};
   };
-  const auto found = block_cuda::forward(q.cuda(), parts(k), parts(v),
+  const auto found = try_block_attention(q.cuda(), parts(k), parts(v),
                                          at::constant_pad_nd(ends, {1, 0}).to(at::kInt).cuda(),
-                                         chosen.nonzero().select(1, 2).to(at::kInt).cuda());
+                                         chosen.nonzero().select(1, 2).to(at::kInt).cuda())
+                         .value();
   const auto by_head = [](const at::Tensor& x) {
     return x.flatten(0, 1).transpose(0, 1).to(at::kDouble);
   };

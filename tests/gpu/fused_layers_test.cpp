@@ -3,7 +3,7 @@
 #include <torch/types.h>
 #include <torch/utils.h>
 
-#include "nn/cuda_kernels.h"
+#include "nn/custom_kernels.h"
 #include "nn/layers.h"
 #include "nn/rope.h"
 
@@ -68,7 +68,7 @@ TEST_P(FusedOnDevice, NormRope) {
 TEST_P(FusedOnDevice, RoutingCellsSumToTheSoftmax) {
   const TokenGrid grid{3, 9, 7};
   const auto q = torch::randn({2, grid.count(), 2, 64}), k = torch::randn({2, grid.count(), 2, 64});
-  const auto cells = routing_cells(on_device(q), on_device(k), grid, {}).cpu();
+  const auto cells = try_routing_cells(on_device(q), on_device(k), grid, {}).value().cpu();
   const auto lse = (cells.select(-1, 0) + cells.select(-1, 1).log()).logsumexp(-1);
   const auto heads_first = [](const at::Tensor& x) { return rounded(x).transpose(1, 2); };
   const auto logits = torch::matmul(heads_first(q), heads_first(k).transpose(2, 3)) / 8.0;

@@ -8,7 +8,7 @@
 // Attention of every query to the tokens at most (window - 1) / 2 frames, rows and columns away
 // (eq. 6, 7). Shapes as in `routed_attention`; `window` must have been checked. Memory grows with
 // the number of tokens, never with its square. On the CPU in float32, float64, bfloat16 and float16
-// (the last two computed in float32), on CUDA as `cuda_kernels.h` says.
+// (the last two computed in float32), on CUDA as `custom_kernels.h` says.
 namespace oasis::nn {
 
 /// Whether the functions below can run on `device`.

@@ -2,8 +2,8 @@
 
 #include <c10/core/Device.h>
 
+#include "nn/custom_kernels.h"
 #include "nn/self_check/comparison.h"
-#include "nn/self_check/cuda_kernel.h"
 
 namespace oasis::nn::self_check {
 

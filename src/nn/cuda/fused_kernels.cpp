@@ -1,27 +1,27 @@
-#include "nn/cuda_kernels.h"
-
-#include <ATen/ops/empty.h>
-#include <ATen/ops/empty_like.h>
+// The wrappers and checks of the DiT's row kernels.
+#include <ATen/ATen.h>
 #include <c10/core/DeviceGuard.h>
+#include <torch/csrc/autograd/custom_function.h>
 
-#include "kernels/biased_residual.h"
 #include "kernels/gated_residual.h"
 #include "kernels/gelu.h"
 #include "kernels/modulated_norm.h"
 #include "kernels/norm_rope.h"
-#include "kernels/norm_silu.h"
 #include "nn/cuda/kernel_call.h"
+#include "nn/cuda/row_gradients.h"
+#include "nn/cuda/trial.h"
+#include "nn/custom_kernels.h"
 #include "nn/recompute.h"
+#include "nn/second_derivative.h"
+#include "nn/self_check/references.h"
 
 namespace oasis::nn {
 namespace {
 
-constexpr std::int64_t kMaxChannels = 8192;
-constexpr std::int64_t kMaxPixelChannels = 768;
+using torch::autograd::AutogradContext;
+using torch::autograd::variable_list;
 
-bool kernel_dtype(at::ScalarType dtype) {
-  return dtype == at::kFloat || dtype == at::kHalf || dtype == at::kBFloat16;
-}
+constexpr std::int64_t kMaxChannels = 8192;
 
 /// `[B, N, channels]` whose rows lie at one stride.
 at::Tensor evenly_spaced(const at::Tensor& x) {
@@ -34,16 +34,17 @@ kernels::NormRopeTensor in_place(const at::Tensor& x, const at::Tensor& weight) 
   return {rows, x.stride(1), rows, x.stride(1), weight.const_data_ptr<float>()};
 }
 
-}  // namespace
-
+/// Whether the inference kernels that treat each element by itself take `x`.
 bool elementwise_kernels_serve(const at::Tensor& x) {
   return on_kernel_card(x) && !is_training() && kernel_dtype(x.scalar_type()) && x.numel() > 0;
 }
 
+/// Whether the inference kernels that work on rows take `x`.
 bool fused_kernels_serve(const at::Tensor& x) {
   return elementwise_kernels_serve(x) && x.dim() > 0 && x.size(-1) <= kMaxChannels;
 }
 
+/// Whether autograd records, or will, and the kernels of row_gradients.h take `x`.
 bool backward_kernels_serve(const at::Tensor& x) {
   return on_kernel_card(x) && is_training() && kernel_dtype(x.scalar_type()) && x.dim() == 3 &&
          x.numel() > 0 && x.size(2) % 8 == 0 && x.size(2) <= kMaxChannels;
@@ -83,6 +84,7 @@ std::pair<at::Tensor, at::Tensor> fused_norm_rope(const at::Tensor& q, const at:
   return {queries, keys};
 }
 
+/// Like `fused_norm_rope`, but for one tensor, which stays as it is.
 at::Tensor fused_norm_rope_copy(const at::Tensor& x, const at::Tensor& weight, double eps,
                                 const at::Tensor& rotations) {
   const c10::DeviceGuard device(x.device());
@@ -112,47 +114,6 @@ void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor&
                           static_cast<int>(channels), nullptr, kernel_stream(x));
 }
 
-bool pixel_kernels_take_channels(const at::Tensor& x) {
-  return on_kernel_card(x) && kernel_dtype(x.scalar_type()) && x.size(1) % 8 == 0 &&
-         x.size(1) <= kMaxPixelChannels;
-}
-
-bool pixel_kernels_serve(const at::Tensor& x) {
-  return x.dim() == 5 && pixel_kernels_take_channels(x) &&
-         x.is_contiguous(at::MemoryFormat::ChannelsLast3d);
-}
-
-void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,
-                     const at::Tensor& out) {
-  const c10::DeviceGuard device(x.device());
-  OASIS_RECORD_KERNEL("norm_silu", x, out);
-  kernels::norm_silu(kernel_element(x.scalar_type()), x.const_data_ptr(),
-                     bias.defined() ? bias.const_data_ptr() : nullptr, gain.const_data_ptr(),
-                     x.numel() / x.size(1), static_cast<int>(x.size(1)), out.mutable_data_ptr(),
-                     kernel_stream(x));
-}
-
-at::Tensor fused_norm_silu_backward(const at::Tensor& gradient, const at::Tensor& x,
-                                    const at::Tensor& gain) {
-  const c10::DeviceGuard device(x.device());
-  const at::Tensor dy = gradient.contiguous(at::MemoryFormat::ChannelsLast3d);
-  const at::Tensor in = x.contiguous(at::MemoryFormat::ChannelsLast3d);
-  at::Tensor dx = at::empty_like(in, at::MemoryFormat::ChannelsLast3d);
-  OASIS_RECORD_KERNEL("norm_silu_backward", dy, in, dx);
-  kernels::norm_silu_backward(kernel_element(x.scalar_type()), dy.const_data_ptr(),
-                              in.const_data_ptr(), gain.const_data_ptr(), x.numel() / x.size(1),
-                              static_cast<int>(x.size(1)), dx.mutable_data_ptr(), kernel_stream(x));
-  return dx;
-}
-
-void fused_add_biased(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& y) {
-  const c10::DeviceGuard device(x.device());
-  OASIS_RECORD_KERNEL("biased_residual", x, x, y);
-  kernels::biased_residual(kernel_element(x.scalar_type()), x.mutable_data_ptr(),
-                           bias.const_data_ptr(), y.const_data_ptr(), x.numel() / x.size(1),
-                           static_cast<int>(x.size(1)), kernel_stream(x));
-}
-
 void fused_gelu_tanh(const at::Tensor& x) {
   const c10::DeviceGuard device(x.device());
   void* values = x.mutable_data_ptr();
@@ -160,4 +121,165 @@ void fused_gelu_tanh(const at::Tensor& x) {
   kernels::gelu_tanh(kernel_element(x.scalar_type()), values, values, x.numel(), kernel_stream(x));
 }
 
+struct FusedLayerNorm : torch::autograd::Function<FusedLayerNorm> {
+  static at::Tensor forward(AutogradContext* ctx, const at::Tensor& x, const at::Tensor& scale,
+                            const at::Tensor& shift, double eps, at::ScalarType dtype) {
+    ctx->save_for_backward({x, scale});
+    ctx->saved_data["eps"] = eps;
+    return fused_layer_norm(x, scale, shift, eps, dtype);
+  }
+
+  static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {
+    refuse_second_derivative("the fused layer norm");
+    const variable_list saved = ctx->get_saved_variables();
+    const RowGradients found = fused_layer_norm_backward(gradients[0], saved[0], saved[1],
+                                                         ctx->saved_data["eps"].toDouble());
+    return {found.rows, found.weight, found.shift, {}, {}};
+  }
+};
+
+struct FusedNormRope : torch::autograd::Function<FusedNormRope> {
+  static at::Tensor forward(AutogradContext* ctx, const at::Tensor& x, const at::Tensor& weight,
+                            double eps, const at::Tensor& rotations) {
+    ctx->save_for_backward({x, weight, rotations});
+    ctx->saved_data["eps"] = eps;
+    return fused_norm_rope_copy(x, weight, eps, rotations);
+  }
+
+  static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {
+    refuse_second_derivative("the fused norm of queries and keys");
+    const variable_list saved = ctx->get_saved_variables();
+    const RowGradients found = fused_norm_rope_backward(
+        gradients[0], saved[0], saved[1], ctx->saved_data["eps"].toDouble(), saved[2]);
+    return {found.rows, found.weight, {}, {}};
+  }
+};
+
+struct FusedAddGated : torch::autograd::Function<FusedAddGated> {
+  static at::Tensor forward(AutogradContext* ctx, const at::Tensor& x, const at::Tensor& y,
+                            const at::Tensor& gate) {
+    ctx->save_for_backward({y, gate});
+    return at::addcmul(x, y, gate);  // addcmul promotes y to float32 without a separate copy
+  }
+
+  static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {
+    refuse_second_derivative("the fused gated residual");
+    const variable_list saved = ctx->get_saved_variables();
+    const RowGradients found = fused_add_gated_backward(gradients[0], saved[0], saved[1]);
+    return {gradients[0], found.rows, found.weight};
+  }
+};
+
+}  // namespace
+
+std::optional<at::Tensor> try_layer_norm(const at::Tensor& x, const at::Tensor& scale,
+                                         const at::Tensor& shift, double eps,
+                                         at::ScalarType dtype) {
+  const bool trains = backward_kernels_serve(x) && x.scalar_type() == at::kFloat;
+  if (!(trains || fused_kernels_serve(x)) || dtype == at::kDouble ||
+      !kernel_enabled(CudaKernel::modulated_norm, x.device())) {
+    return std::nullopt;
+  }
+  if (trains) return FusedLayerNorm::apply(x, scale, shift, eps, dtype);
+  return fused_layer_norm(x, scale, shift, eps, dtype);
+}
+
+std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
+    const at::Tensor& q, const at::Tensor& k, const at::Tensor& q_weight,
+    const at::Tensor& k_weight, double eps, const at::Tensor& rotations) {
+  const bool trains = backward_kernels_serve(q) && 2 * rotations.size(-1) % 8 == 0;
+  if (!(trains || fused_kernels_serve(q)) || rotations.scalar_type() != at::kComplexFloat ||
+      !kernel_enabled(CudaKernel::norm_rope, q.device())) {
+    return std::nullopt;
+  }
+  if (!trains) return fused_norm_rope(q, k, q_weight, k_weight, eps, rotations);
+  return std::pair(FusedNormRope::apply(q, q_weight, eps, rotations),
+                   FusedNormRope::apply(k, k_weight, eps, rotations));
+}
+
+std::optional<at::Tensor> try_add_gated(const at::Tensor& x, const at::Tensor& y,
+                                        const at::Tensor& gate) {
+  const bool trains = backward_kernels_serve(y) && x.scalar_type() == at::kFloat;
+  if (!(trains || (fused_kernels_serve(x) && x.is_contiguous())) ||
+      !kernel_enabled(CudaKernel::gated_residual, x.device())) {
+    return std::nullopt;
+  }
+  if (trains) return FusedAddGated::apply(x, y, gate);
+  fused_add_gated(x, y, gate);
+  return x;
+}
+
+bool try_gelu_tanh(const at::Tensor& x) {
+  if (!elementwise_kernels_serve(x) || !x.is_contiguous() ||
+      !kernel_enabled(CudaKernel::gelu, x.device())) {
+    return false;
+  }
+  fused_gelu_tanh(x);
+  return true;
+}
+
+// These checks call the `fused_` functions, because the `try_` functions would take another path if
+// the self-check happens to run within a training step.
+namespace self_check {
+namespace {
+
+constexpr double kNormEps = 1e-6;
+constexpr std::int64_t kTokens = 5;
+constexpr std::int64_t kChannels = 384;
+
+/// Returns the dtypes of the residual stream to test: the trial's dtype, and also float32 if the
+/// branches have 16 bits.
+std::vector<at::ScalarType> stream_dtypes(const Trial& trial) {
+  if (trial.is_16_bit()) return {trial.dtype(), at::kFloat};
+  return {at::kFloat};
+}
+
+}  // namespace
+
+void check_modulated_norm(Trial& trial) {
+  for (const at::ScalarType stream : stream_dtypes(trial)) {
+    const Operand x = trial.random({2, kTokens, kChannels}, stream);
+    const Operand scale = trial.random({kChannels}, stream);
+    const Operand shift = trial.random({kChannels}, stream);
+    trial.expect(
+        "output",
+        fused_layer_norm(x.on_device, scale.on_device, shift.on_device, kNormEps, trial.dtype()),
+        at::layer_norm(x.exact, {kChannels}, scale.exact, shift.exact, kNormEps));
+  }
+  check_modulated_norm_backward(trial);
+}
+
+void check_norm_rope(Trial& trial) {
+  constexpr std::int64_t pairs_per_head = 64;
+  const Operand packed = trial.random({2, kTokens, 3, kChannels});
+  const Operand q = part_of(packed, 0), k = part_of(packed, 1);
+  const Operand q_weight = trial.random({kChannels}), k_weight = trial.random({kChannels});
+  const at::Tensor angles = trial.random({kTokens, 1, pairs_per_head}).exact;
+  const at::Tensor rotations = at::polar(at::ones_like(angles), angles).to(at::kComplexFloat);
+  const auto [queries, keys] =
+      fused_norm_rope(q.on_device, k.on_device, q_weight.on_device, k_weight.on_device, kNormEps,
+                      trial.upload(rotations));
+  trial.expect("queries", queries, reference_norm_rope(q.exact, q_weight.exact, angles, kNormEps));
+  trial.expect("keys", keys, reference_norm_rope(k.exact, k_weight.exact, angles, kNormEps));
+  check_norm_rope_backward(trial);
+}
+
+void check_gated_residual(Trial& trial) {
+  for (const at::ScalarType stream : stream_dtypes(trial)) {
+    const Operand x = trial.random({2, kTokens, kChannels}, stream);
+    const Operand branch = trial.random({2, kTokens, kChannels});
+    const Operand gate = trial.random({kChannels}, stream);
+    fused_add_gated(x.on_device, branch.on_device, gate.on_device);
+    trial.expect("output", x.on_device, at::addcmul(x.exact, branch.exact, gate.exact));
+  }
+  check_gated_residual_backward(trial);
+}
+
+void check_gelu(Trial& trial) {
+  const Operand x = trial.random({4099});
+  fused_gelu_tanh(x.on_device);
+  trial.expect("output", x.on_device, at::gelu(x.exact, "tanh"));
+}
+
+}  // namespace self_check
 }  // namespace oasis::nn

@@ -23,6 +23,10 @@
 /// What calls of kernels on tensors have in common.
 namespace oasis::nn {
 
+inline bool kernel_dtype(at::ScalarType dtype) {
+  return dtype == at::kFloat || dtype == at::kHalf || dtype == at::kBFloat16;
+}
+
 /// Throws `oasis::Error` for a dtype that kernels do not know.
 inline kernels::Element kernel_element(at::ScalarType dtype) {
   if (dtype == at::kFloat) return kernels::Element::f32;

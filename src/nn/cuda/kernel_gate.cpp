@@ -3,6 +3,7 @@
 #include <ATen/cuda/CUDAContextLight.h>
 #include <c10/cuda/CUDAFunctions.h>
 #include <c10/cuda/CUDAGuard.h>
+#include <c10/util/ScopeExit.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -26,21 +27,15 @@
 namespace oasis::nn {
 namespace {
 
-/// One bit per kernel.
-using KernelSet = unsigned;
-constexpr KernelSet kAllKernels = ~0U;
+/// Set while this thread runs a check, which calls the kernels that are still awaiting a verdict.
+thread_local bool checking = false;
 
-constexpr KernelSet bit_of(CudaKernel kernel) { return 1U << static_cast<unsigned>(kernel); }
-
-/// The kernels that are written for the generation of this GPU.
-KernelSet kernels_for(c10::Device device) {
-  KernelSet suited = 0;
-  for (const NamedKernel& each : kCudaKernels) {
-    if (each.group != KernelGroup::tensor_core || runs_tensor_core_kernels(device)) {
-      suited |= bit_of(each.kernel);
-    }
+KernelSet kernels_of(KernelGroup group) {
+  KernelSet kernels = 0;
+  for (const KernelRecord& each : kCudaKernels) {
+    if (each.group == group) kernels |= bit_of(each.kernel);
   }
-  return suited;
+  return kernels;
 }
 
 struct Gate {
@@ -85,19 +80,24 @@ self_check::VerdictCache cache_for(c10::Device device) {
                       nvidia_driver_version(), driver_api, kernels::build_id())};
 }
 
-/// Runs the self-check and enables the kernels that pass. `reported` holds the kernels of an
-/// earlier decision, whose failures are not logged again.
+/// Runs the self-check and enables the `wanted` kernels that pass. `reported` holds the kernels of
+/// an earlier decision, whose failures are not logged again.
 Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCache use_cache,
-                         KernelSet reported) {
+                         KernelSet wanted, KernelSet reported) {
   const self_check::VerdictCache cache = cache_for(device);
   const self_check::Subject gpu{
-      [&](CudaKernel kernel) { return checks.check(kernel, device); },
+      [&](CudaKernel kernel) {
+        checking = true;
+        const auto done = c10::make_scope_exit([] { checking = false; });
+        return checks.check(kernel, device);
+      },
       [device] { c10::cuda::getCurrentCUDAStream(device.index()).synchronize(); },
-      runs_tensor_core_kernels(device), checks.include_frame_kernels};
+      checks.include_frame_kernels ? wanted : wanted & ~kernels_of(KernelGroup::frame)};
   const auto start = std::chrono::steady_clock::now();
-  const self_check::Verdicts verdicts = self_check::run_checks(
+  self_check::Verdicts verdicts = self_check::run_checks(
       gpu, use_cache == UseCache::yes ? cache.load() : self_check::Verdicts(), cache);
-  KernelSet enabled = 0, decided = ~kernels_for(device);
+  std::erase_if(verdicts, [&](const auto& each) { return (wanted & bit_of(each.first)) == 0; });
+  KernelSet enabled = 0, decided = ~wanted;
   std::vector<const char*> failed;
   for (const auto& [kernel, failure] : verdicts) {
     decided |= bit_of(kernel);
@@ -116,7 +116,7 @@ Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCach
     summary +=
         fmt::format("; FAILED, and replaced by LibTorch's operators: {}", fmt::join(failed, ", "));
   }
-  return {enabled & kernels_for(device), summary, decided};
+  return {enabled, summary, decided};
 }
 
 Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cache,
@@ -135,16 +135,17 @@ Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cac
     log::warn("{}", note);
     return {0, note};
   }
-  if (check_is_skipped()) {
-    return {kernels_for(device), "not checked: OASIS_SKIP_KERNEL_CHECK is set"};
-  }
-  return decide_by_check(device, checks, use_cache, reported);
+  const KernelSet wanted =
+      runs_tensor_core_kernels(device) ? kAllKernels : ~kernels_of(KernelGroup::tensor_core);
+  if (check_is_skipped()) return {wanted, "not checked: OASIS_SKIP_KERNEL_CHECK is set"};
+  return decide_by_check(device, checks, use_cache, wanted, reported);
 }
 
 }  // namespace
 
 bool kernel_enabled(CudaKernel kernel, c10::Device device, const KernelChecks& checks) {
   if (!device.is_cuda()) return false;
+  if (checking) return true;
   const c10::Device gpu = with_index(device);
   Gate& gate = gate_of(gpu);
   if ((gate.decided & bit_of(kernel)) == 0) {

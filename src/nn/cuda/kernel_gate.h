@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "nn/custom_kernels.h"
 #include "nn/self_check/comparison.h"
-#include "nn/self_check/cuda_kernel.h"
 
 /// Decides once per GPU which custom kernels may run on it.
 namespace oasis::nn {

@@ -3,12 +3,15 @@
 
 #include "kernels/routing_cells.h"
 #include "nn/cuda/kernel_call.h"
-#include "nn/cuda_kernels.h"
+#include "nn/cuda/trial.h"
+#include "nn/custom_kernels.h"
+#include "nn/self_check/references.h"
 
 namespace oasis::nn {
 
-at::Tensor routing_cells(const at::Tensor& q, const at::Tensor& k, const TokenGrid& grid,
-                         const AttentionWindow& window) {
+std::optional<at::Tensor> try_routing_cells(const at::Tensor& q, const at::Tensor& k,
+                                            const TokenGrid& grid, const AttentionWindow& window) {
+  if (!kernel_enabled(CudaKernel::routing_cells, q.device())) return std::nullopt;
   require_attention_operand(q, k, grid);
   check_window(window);
   const c10::DeviceGuard device(q.device());
@@ -28,6 +31,23 @@ at::Tensor routing_cells(const at::Tensor& q, const at::Tensor& k, const TokenGr
       gpu_limits(q).tensor_cores ? kernels::routing_cells : kernels::routing_cells_plain;
   launch(problem, cells.mutable_data_ptr<float>(), kernel_stream(q));
   return cells;
+}
+
+void self_check::check_routing_cells(Trial& trial) {
+  constexpr const char* statistics[] = {"maximum", "sum", "weighted sum"};
+  const AttentionWindow window;
+  for (const std::int64_t head_dim : trial.head_dims()) {
+    const Operand packed = trial.random({1, kTrialGrid.count(), 2, 2, head_dim});
+    const Operand q = part_of(packed, 0), k = part_of(packed, 1);
+    const at::Tensor found = try_routing_cells(q.on_device, k.on_device, kTrialGrid, window)
+                                 .value_or(at::Tensor())
+                                 .cpu();
+    const at::Tensor expected = reference_routing_cells(q.exact, k.exact, kTrialGrid, window);
+    for (std::int64_t i = 0; i < 3; ++i) {
+      trial.expect(fmt::format("{} for head dim {}", statistics[i], head_dim), found.select(-1, i),
+                   expected.select(-1, i));
+    }
+  }
 }
 
 }  // namespace oasis::nn

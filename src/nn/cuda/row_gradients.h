@@ -2,6 +2,8 @@
 
 #include <ATen/core/Tensor.h>
 
+#include "nn/cuda/trial.h"
+
 /// Wrappers of kernels/row_gradients.h for tensors `[B, N, channels]` in any layout. Weights are
 /// `[channels]`, and their gradients are float32.
 namespace oasis::nn {
@@ -25,4 +27,11 @@ RowGradients fused_norm_rope_backward(const at::Tensor& gradient, const at::Tens
 RowGradients fused_add_gated_backward(const at::Tensor& gradient, const at::Tensor& y,
                                       const at::Tensor& gate);
 
+namespace self_check {
+
+void check_modulated_norm_backward(Trial& trial);
+void check_norm_rope_backward(Trial& trial);
+void check_gated_residual_backward(Trial& trial);
+
+}  // namespace self_check
 }  // namespace oasis::nn

@@ -6,10 +6,14 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "nn/custom_kernels.h"
 #include "nn/self_check/comparison.h"
 #include "oasis/core/device.h"
+#include "oasis/core/error.h"
 
 namespace oasis::nn::self_check {
 
@@ -18,6 +22,15 @@ struct Operand {
   at::Tensor exact;      ///< float64 on the CPU
   at::Tensor on_device;  ///< in the kernel's dtype
 };
+
+/// Selects q, k or v from a packed `[B, N, 3, ...]`, as a strided view like those the model passes.
+inline Operand part_of(const Operand& packed, std::int64_t index) {
+  return {packed.exact.select(2, index), packed.on_device.select(2, index)};
+}
+
+/// The token grid of the attention checks. Like the other sizes of the checks, it is no multiple of
+/// a kernel's tile size, and spans more than one thread block.
+inline constexpr TokenGrid kTrialGrid{3, 5, 9};
 
 /// Upscales `[C, H, W]` by `scale` with nearest-neighbour interpolation.
 inline at::Tensor repeated_pixels(const at::Tensor& planes, std::int64_t scale) {
@@ -34,6 +47,12 @@ class Trial {
   bool is_16_bit() const { return dtype_ != at::kFloat; }
   const Deviation& worst() const { return worst_; }
 
+  /// Head dim 32 exercises the kernels without tensor cores; 64 and 128 use them in 16 bits.
+  std::vector<std::int64_t> head_dims() const {
+    if (is_16_bit()) return {32, 64, 128};
+    return {32, 128};
+  }
+
   at::Tensor upload(const at::Tensor& x) const {
     return x.to(device_, x.scalar_type(), /*non_blocking=*/false, /*copy=*/true);
   }
@@ -47,17 +66,24 @@ class Trial {
   Operand random(at::IntArrayRef sizes) { return random(sizes, dtype_); }
 
   /// Compares `found` with `expected` within the tolerance of `compare`, and records the deviation.
-  void expect(const std::string& what, const at::Tensor& found, const at::Tensor& expected) {
-    record(what, compare(found.cpu(), expected));
+  /// Throws if the kernel declined its inputs and gave no result.
+  void expect(const std::string& what, const std::optional<at::Tensor>& found,
+              const at::Tensor& expected) {
+    record(what, compare(download(what, found), expected));
   }
 
   /// Like `expect`, but with one absolute tolerance for all elements.
-  void expect_within(const std::string& what, const at::Tensor& found, const at::Tensor& expected,
-                     double tolerance) {
-    record(what, compare_within(found.cpu(), expected, tolerance));
+  void expect_within(const std::string& what, const std::optional<at::Tensor>& found,
+                     const at::Tensor& expected, double tolerance) {
+    record(what, compare_within(download(what, found), expected, tolerance));
   }
 
  private:
+  static at::Tensor download(const std::string& what, const std::optional<at::Tensor>& found) {
+    if (!found || !found->defined()) throw Error(what + ": the kernel declined its inputs");
+    return found->cpu();
+  }
+
   void record(const std::string& what, const Deviation& deviation) {
     if (deviation.ratio <= worst_.ratio) return;
     worst_ = {deviation.ratio,
@@ -69,5 +95,10 @@ class Trial {
   at::Generator generator_;
   Deviation worst_;
 };
+
+/// The check of each kernel, for one dtype. Each is defined beside its kernel's wrapper.
+#define OASIS_ROW(name, group, backward) void check_##name(Trial& trial);
+OASIS_NETWORK_KERNELS(OASIS_ROW)
+#undef OASIS_ROW
 
 }  // namespace oasis::nn::self_check

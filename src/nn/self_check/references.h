@@ -4,8 +4,9 @@
 
 #include "nn/attention/routed_attention.h"
 
-/// Reference implementations of the custom kernels (nn/cuda_kernels.h), using LibTorch's operators
-/// on small float64 tensors on the CPU. Gradients use explicit formulas, so no autograd is needed.
+/// Reference implementations of the custom kernels (nn/custom_kernels.h), using LibTorch's
+/// operators on small float64 tensors on the CPU. Gradients use explicit formulas, so no autograd
+/// is needed.
 namespace oasis::nn::self_check {
 
 /// Applies RMS norm and RoPE. x is `[B, N, channels]`, `weight` is `[channels]`, and `angles` is
@@ -43,7 +44,7 @@ class ReferenceAttention {
   at::Tensor lse_, weights_;
 };
 
-/// The reference for `routing_cells`. Returns `[B, heads, N, 4, 3]`.
+/// The reference for `try_routing_cells`. Returns `[B, heads, N, 4, 3]`.
 at::Tensor reference_routing_cells(const at::Tensor& q, const at::Tensor& k, const TokenGrid& grid,
                                    const AttentionWindow& window);
 

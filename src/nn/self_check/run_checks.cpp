@@ -44,14 +44,12 @@ bool is_usable(const Subject& subject) {
 }  // namespace
 
 Verdicts run_checks(const Subject& subject, Verdicts known, const VerdictCache& cache) {
-  const auto is_settled = [&](const NamedKernel& each) {
-    return known.contains(each.kernel) ||
-           (each.group == KernelGroup::tensor_core && !subject.runs_tensor_core_kernels) ||
-           (each.group == KernelGroup::frame && !subject.checks_frame_kernels);
+  const auto is_settled = [&](const KernelRecord& each) {
+    return known.contains(each.kernel) || (subject.kernels & bit_of(each.kernel)) == 0;
   };
   if (std::ranges::all_of(kCudaKernels, is_settled)) return known;
   subject.synchronise();  // an error of earlier work must not be blamed on a kernel
-  for (const NamedKernel& each : kCudaKernels) {
+  for (const KernelRecord& each : kCudaKernels) {
     if (is_settled(each)) continue;
     const std::string failure = failure_of(subject, each.kernel);
     known[each.kernel] = failure;

@@ -13,10 +13,8 @@ struct Subject {
   std::function<Deviation(CudaKernel)> check;
   /// Waits for the GPU, and throws if it is no longer usable.
   std::function<void()> synchronise;
-  /// Whether the kernels of `KernelGroup::tensor_core` can run; if not, they get no verdict.
-  bool runs_tensor_core_kernels = true;
-  /// Whether `check` knows the kernels of `KernelGroup::frame`; if not, they get no verdict.
-  bool checks_frame_kernels = true;
+  /// The kernels that can be checked on this GPU; the others get no verdict.
+  KernelSet kernels = kAllKernels;
 };
 
 /// Checks every kernel that `known` has no verdict for, stores all verdicts and returns them.

@@ -19,7 +19,7 @@ Verdicts VerdictCache::load() const {
   if (!std::getline(stream, line) || line != key) return {};
   Verdicts verdicts;
   while (std::getline(stream, line)) {
-    for (const auto& [kernel, name, group] : kCudaKernels) {
+    for (const auto& [kernel, name, group, has_backward] : kCudaKernels) {
       const std::string failed = fmt::format("{} failed: ", name);
       if (line == fmt::format("{} passed", name)) {
         verdicts[kernel] = std::string();

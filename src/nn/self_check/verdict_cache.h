@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "nn/self_check/cuda_kernel.h"
+#include "nn/custom_kernels.h"
 
 namespace oasis::nn::self_check {
 

@@ -36,7 +36,8 @@ target_link_libraries(mock_emulated_kernels PRIVATE oasis_flags)
 target_compile_options(mock_emulated_kernels PRIVATE -O2 -Wno-error) # kernels_test reports their warnings
 
 file(GLOB callers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/nn/cuda/*.cpp ${PROJECT_SOURCE_DIR}/src/frame_ops/cuda/*.cpp)
-list(FILTER callers EXCLUDE REGEX "/(custom_kernels|kernel_device|kernel_gate)\\.cpp$") # these need CUDA
+list(FILTER callers EXCLUDE REGEX "/(kernel_device|kernel_gate)\\.cpp$") # these need CUDA
+# The callers are linked before the libraries, so the linker takes nothing of no_cuda/.
 add_executable(self_check_test emulated_self_check_test.cpp frame_kernels_test.cpp temporal_kernels_test.cpp ${callers})
 target_include_directories(self_check_test PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(self_check_test PRIVATE mock_emulated_kernels oasis_frame_ops oasis_test_support)

@@ -1,7 +1,5 @@
 // Compares the emulated kernels for frames and small networks with the CPU implementation, at sizes
 // and scales that the self-check leaves out.
-#include "frame_ops/cuda/frame_kernels.h"
-
 #include <ATen/ATen.h>
 #include <gtest/gtest.h>
 
@@ -9,11 +7,13 @@
 #include <cstdint>
 #include <utility>
 
+#include "emulated.h"
 #include "frame_ops/color/color_steps.h"
+#include "frame_ops/custom_kernels.h"
 #include "frame_ops/non_finite.h"
 #include "nn/conv/activated_conv.h"
 #include "nn/conv/spread_pixels.h"
-#include "nn/cuda/conv_kernels.h"
+#include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
 
 namespace oasis::frame_ops {
@@ -38,14 +38,14 @@ TEST(ColorSteps, KernelsAndCpuEqualTheOperators) {
       const at::Tensor exact_cells = cells.to(at::kDouble), exact_pixels = pixels.to(at::kDouble);
       const at::Tensor errors = cell_errors(exact_cells, exact_pixels);
       EXPECT_LT(largest_error(cell_errors(cells, pixels), errors), 1e-6);
-      EXPECT_LT(largest_error(fused_cell_errors(cells, pixels), errors), 1e-6);
+      EXPECT_LT(largest_error(emulated(try_cell_errors, cells, pixels), errors), 1e-6);
       const at::Tensor blurred = binomial_blur(exact_cells, scale);
       EXPECT_LT(largest_error(binomial_blur(cells, scale), blurred), 1e-6);
-      EXPECT_LT(largest_error(fused_binomial_blur(cells, scale), blurred), 1e-6);
+      EXPECT_LT(largest_error(emulated(try_binomial_blur, cells, scale), blurred), 1e-6);
       for (const bool clamps : {false, true}) {
         const at::Tensor sum = add_cells(exact_cells, exact_pixels, clamps);
         EXPECT_LT(largest_error(add_cells(cells, pixels, clamps), sum), 1e-6);
-        EXPECT_LT(largest_error(fused_add_cells(cells, pixels, clamps), sum), 1e-6);
+        EXPECT_LT(largest_error(emulated(try_add_cells, cells, pixels, clamps), sum), 1e-6);
       }
     }
   }
@@ -72,8 +72,7 @@ TEST(ConvEpilogue, EqualsTheCpuConvolution) {
         const at::Tensor sums =
             conv_same(in.permute({2, 0, 1}), weight).permute({1, 2, 0}).contiguous();
         const EpilogueOperands operands{sums, out, bias, slopes, 1, activation, out};
-        ASSERT_TRUE(epilogue_kernel_takes(operands));
-        fused_conv_epilogue(operands);
+        ASSERT_TRUE(emulated(try_conv_epilogue, operands));
         EXPECT_LT(largest_error(out, expected), 1e-4);
       }
     }
@@ -82,10 +81,13 @@ TEST(ConvEpilogue, EqualsTheCpuConvolution) {
 
 TEST(ConvEpilogue, LeavesOtherLayoutsToTheOperators) {
   const at::Tensor sums = at::zeros({4, 4, 8});
-  EXPECT_FALSE(epilogue_kernel_takes({sums, at::zeros({4, 5, 8}).narrow(1, 0, 4)}));
-  EXPECT_FALSE(epilogue_kernel_takes({sums.transpose(0, 1), sums}));
-  EXPECT_FALSE(epilogue_kernel_takes({sums, sums.to(at::kHalf)}));
-  EXPECT_FALSE(epilogue_kernel_takes({sums, sums, at::zeros({8}, at::kHalf)}));
+  const auto takes = [](const EpilogueOperands& operands) {
+    return emulated(try_conv_epilogue, operands);
+  };
+  EXPECT_FALSE(takes({sums, at::zeros({4, 5, 8}).narrow(1, 0, 4)}));
+  EXPECT_FALSE(takes({sums.transpose(0, 1), sums}));
+  EXPECT_FALSE(takes({sums, sums.to(at::kHalf)}));
+  EXPECT_FALSE(takes({sums, sums, at::zeros({8}, at::kHalf)}));
 }
 
 TEST(PixelShuffle, EqualsTheCpu) {
@@ -95,7 +97,7 @@ TEST(PixelShuffle, EqualsTheCpu) {
       for (const at::Tensor& base : {at::Tensor(), at::rand({height, width, 3}).to(at::kHalf)}) {
         const at::Tensor found = at::zeros({3, scale * height, scale * width});
         const at::Tensor expected = at::ones_like(found);
-        fused_pixel_shuffle(details, base, found, 2, -1);
+        emulated(try_pixel_shuffle, details, base, found, 2.0F, -1.0F);
         spread_pixels(details, base, expected, 2, -1);
         EXPECT_TRUE(found.equal(expected)) << width << "x" << height << " by " << scale;
       }
@@ -107,7 +109,11 @@ TEST(NonFinite, IsReplacedByTheSourceAndReported) {
   const at::Tensor source = at::rand({1, 3, 1, 2, 5}), clean = at::rand({1, 3, 1, 4, 10});
   const at::Tensor expected = clean.clone();
   expected[0][2][0][3][6] = source[0][2][0][1][3];
-  for (const auto replace : {replace_non_finite, fused_replace_non_finite}) {
+  const auto by_kernel = [](const at::Tensor& pixels, const at::Tensor& from,
+                            const at::Tensor& intact) {
+    EXPECT_TRUE(emulated(try_replace_non_finite, pixels, from, intact));
+  };
+  for (const auto replace : {replace_non_finite, +by_kernel}) {
     for (const double value : {std::nan(""), HUGE_VAL, -HUGE_VAL}) {
       const at::Tensor pixels = clean.clone(), intact = at::ones({1});
       replace(pixels, source, intact);

@@ -1,6 +1,4 @@
 // Compares the emulated kernels of optical flow and the stabiliser with the CPU implementation.
-#include "frame_ops/cuda/temporal_kernels.h"
-
 #include <ATen/ATen.h>
 #include <gtest/gtest.h>
 
@@ -9,6 +7,8 @@
 #include <utility>
 
 #include "../emulation/emulator.h"
+#include "emulated.h"
+#include "frame_ops/custom_kernels.h"
 #include "frame_ops/moving_scene.h"
 #include "frame_ops/temporal/inverse_search.h"
 
@@ -21,7 +21,7 @@ using test::largest_difference;
 using test::MovingScene;
 
 StabiliserHistory by_kernels(const MovingScene& scene) {
-  return fused_stabilise(scene.history, scene.source, scene.upscaled, scene.motion);
+  return emulated(try_stabilise, scene.history, scene.source, scene.upscaled, scene.motion);
 }
 
 void expect_as_on_the_cpu(const MovingScene& scene) {
@@ -73,7 +73,7 @@ TEST(StabiliserKernels, GiveTheSameInAnyOrder) {
 
 TEST(StabiliserKernels, LumaEqualsTheCpus) {
   const MovingScene scene(9, 35, 1);
-  EXPECT_LE(largest_difference(fused_luma_pair(scene.source, scene.history.source, 48, 48),
+  EXPECT_LE(largest_difference(emulated(try_luma_pair, scene.source, scene.history.source, 48, 48),
                                luma_pair(scene.source, scene.history.source, 48, 48)),
             1);
 }
@@ -95,7 +95,7 @@ TEST(FlowKernels, EqualTheOperatorsAtFullResolution) {
   for (const auto& [height, width] : {std::pair{9, 9}, {12, 70}, {51, 33}}) {
     const auto [here, there] = parting_halves(height, width);
     const at::Tensor expected = inverse_search(here.to(at::kDouble), there.to(at::kDouble), 1);
-    EXPECT_LT(largest_difference(fused_inverse_search(here, there, 1), expected), 0.01)
+    EXPECT_LT(largest_difference(emulated(try_inverse_search, here, there, 1), expected), 0.01)
         << width << "x" << height;
   }
 }
@@ -104,21 +104,21 @@ TEST(FlowKernels, EqualTheOperators) {
   for (const auto& [height, width] : {std::pair{9, 9}, {12, 70}, {101, 33}, {67, 201}}) {
     const auto [here, there] = parting_halves(height, width);
     const at::Tensor expected = inverse_search(here.to(at::kDouble), there.to(at::kDouble));
-    EXPECT_LT(largest_difference(fused_inverse_search(here, there), expected), 0.01)
+    EXPECT_LT(largest_difference(emulated(try_inverse_search, here, there, 2), expected), 0.01)
         << width << "x" << height;
   }
 }
 
 TEST(FlowKernels, GiveTheSameInAnyOrder) {
   const auto [here, there] = parting_halves(33, 99);
-  const at::Tensor expected = fused_inverse_search(here, there);
+  const at::Tensor expected = emulated(try_inverse_search, here, there, 2);
   const OrderScope order(Order::random);
-  EXPECT_TRUE(fused_inverse_search(here, there).equal(expected));
+  EXPECT_TRUE(emulated(try_inverse_search, here, there, 2).equal(expected));
 }
 
 TEST(FlowKernels, FindNoMotionInAFlatImage) {
   const at::Tensor flat = at::full({1, 1, 20, 30}, 16.0F);
-  EXPECT_EQ(fused_inverse_search(flat, flat + 5).abs().max().item<double>(), 0);
+  EXPECT_EQ(emulated(try_inverse_search, flat, flat + 5, 2).abs().max().item<double>(), 0);
 }
 
 }  // namespace

@@ -10,8 +10,9 @@
 #include <cstdint>
 #include <utility>
 
+#include "emulated.h"
 #include "frame_ops/color/yuv420_paths.h"
-#include "frame_ops/cuda/frame_kernels.h"
+#include "frame_ops/custom_kernels.h"
 #include "media/color/color_conversion.h"
 #include "oasis/core/error.h"
 
@@ -63,7 +64,7 @@ void expect_as_zimg(const YuvFormat& format, int width, int height) {
     return (found - rgb).abs().max().item<double>() * coefficients.top;
   };
   EXPECT_LT(rgb_error(yuv_to_rgb(in, format)), 0.02);
-  EXPECT_LT(rgb_error(fused_yuv_to_rgb(in, coefficients)), 0.02);
+  EXPECT_LT(rgb_error(emulated(try_yuv_to_rgb, in, coefficients)), 0.02);
   const YuvPlanes as_floats{in.y.to(at::kFloat), in.u.to(at::kFloat), in.v.to(at::kFloat)};
   EXPECT_LT(rgb_error(yuv_to_rgb_by_operators(as_floats, coefficients)), 0.02);
 
@@ -79,7 +80,7 @@ void expect_as_zimg(const YuvFormat& format, int width, int height) {
   const YuvFrame on_cpu(format, width, height), by_kernel(format, width, height);
   rgb_to_yuv(rgb, format, on_cpu.planes);
   expect_codes("CPU", on_cpu.planes);
-  fused_rgb_to_yuv(rgb, coefficients, by_kernel.planes);
+  emulated(try_rgb_to_yuv, rgb, coefficients, by_kernel.planes);
   expect_codes("kernel", by_kernel.planes);
   expect_codes("operators", rgb_to_yuv_by_operators(rgb, coefficients));
 }
@@ -113,10 +114,14 @@ TEST(Yuv420, TakesInterleavedChromaAndCroppedRgb) {
     const at::Tensor chroma = at::zeros({9, 17, 2}, at::kByte);
     const YuvPlanes nv12{at::zeros({18, 34}, at::kByte), chroma.select(2, 0), chroma.select(2, 1)};
     const kernels::YuvCoefficients coefficients = yuv_coefficients(format);
-    by_kernel ? fused_rgb_to_yuv(rgb, coefficients, nv12) : rgb_to_yuv(rgb, format, nv12);
+    if (by_kernel) {
+      emulated(try_rgb_to_yuv, rgb, coefficients, nv12);
+    } else {
+      rgb_to_yuv(rgb, format, nv12);
+    }
     EXPECT_LE((all_codes(nv12) - all_codes(planar.planes)).abs().max().item<double>(), 1);
     const at::Tensor found =
-        by_kernel ? fused_yuv_to_rgb(nv12, coefficients) : yuv_to_rgb(nv12, format);
+        by_kernel ? emulated(try_yuv_to_rgb, nv12, coefficients) : yuv_to_rgb(nv12, format);
     EXPECT_LT((found - back).abs().max().item<double>(), 4.0 / 255);
   }
 }
@@ -139,7 +144,7 @@ TEST(Yuv420, NanGivesCodeZero) {
   const at::Tensor rgb = at::full({3, 4, 40}, std::nan(""), at::kFloat);
   const YuvFrame on_cpu({}, 40, 4), by_kernel({}, 40, 4);
   rgb_to_yuv(rgb, {}, on_cpu.planes);
-  fused_rgb_to_yuv(rgb, yuv_coefficients({}), by_kernel.planes);
+  emulated(try_rgb_to_yuv, rgb, yuv_coefficients({}), by_kernel.planes);
   for (const YuvPlanes& planes :
        {on_cpu.planes, by_kernel.planes, rgb_to_yuv_by_operators(rgb, yuv_coefficients({}))}) {
     EXPECT_EQ(all_codes(planes).abs().max().item<double>(), 0);

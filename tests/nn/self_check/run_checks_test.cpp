@@ -36,7 +36,7 @@ class RunChecks : public test::FolderTest {
 
   static Verdicts only_gelu_failed(const std::string& failure) {
     Verdicts verdicts;
-    for (const NamedKernel& each : kCudaKernels) verdicts[each.kernel] = std::string();
+    for (const KernelRecord& each : kCudaKernels) verdicts[each.kernel] = std::string();
     verdicts[CudaKernel::gelu] = failure;
     return verdicts;
   }
@@ -116,12 +116,12 @@ TEST_F(RunChecks, AKernelThatRuinsTheContextIsAvoidedByTheNextProcess) {
   EXPECT_THAT(checked_, testing::Not(testing::Contains(CudaKernel::gelu)));
 }
 
-TEST_F(RunChecks, FrameKernelsWaitForALibraryThatCanCheckThem) {
+TEST_F(RunChecks, AKernelThatIsLeftOutIsCheckedLater) {
   Subject gpu{[](CudaKernel) { return Deviation(); }, [] {}};
-  gpu.checks_frame_kernels = false;
+  gpu.kernels = ~bit_of(CudaKernel::yuv420);
   const Verdicts first = run_checks(gpu, {}, cache_);
-  for (const NamedKernel& each : kCudaKernels) {
-    EXPECT_EQ(first.contains(each.kernel), each.group != KernelGroup::frame) << each.name;
+  for (const KernelRecord& each : kCudaKernels) {
+    EXPECT_EQ(first.contains(each.kernel), each.kernel != CudaKernel::yuv420) << each.name;
   }
   EXPECT_EQ(start().size(), kCudaKernels.size());
   EXPECT_EQ(checked_.size(), kCudaKernels.size() - first.size());

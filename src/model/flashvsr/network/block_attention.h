@@ -21,7 +21,7 @@ BlockLists block_lists(const at::Tensor& chosen, std::int64_t most);
 /// a block see all keys of the blocks in its list and no others; the result is 0 where a list is
 /// empty. Not differentiable.
 ///
-/// On GPUs one kernel does it, for blocks and dtypes that `nn::block_cuda::supports`; otherwise
+/// On GPUs one kernel does it, for blocks and dtypes that `nn::try_block_attention` takes; otherwise
 /// never more than one query block's keys are gathered at a time per thread.
 at::Tensor block_attention(const at::Tensor& q, at::TensorList k, at::TensorList v,
                            const BlockLists& lists);
