@@ -9,7 +9,6 @@
 
 #include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
-#include "oasis/core/error.h"
 
 namespace oasis {
 
@@ -30,16 +29,16 @@ CardUse card_use(c10::Device device) {
 
 bool runs_tensor_core_kernels(c10::Device device) { return card_use(device) == CardUse::kernels; }
 
-bool custom_kernels_off() {
+std::string custom_kernels_setting() {
   const char* variable = std::getenv("OASIS_CUSTOM_KERNELS");
-  const std::string value = variable != nullptr ? variable : "";
-  if (value == "off" || value == "OFF" || value == "0") return true;
-  if (value.empty() || value == "on" || value == "ON" || value == "1") return false;
-  throw Error(ExitCode::usage, "OASIS_CUSTOM_KERNELS is '" + value + "'; set it to on or off");
+  std::string value = variable != nullptr ? variable : "";
+  if (value == "off" || value == "OFF" || value == "0") return "off";
+  if (value.empty() || value == "on" || value == "ON" || value == "1") return "on";
+  return value;
 }
 
 bool has_fused_kernels(c10::Device device) {
-  if (!device.is_cuda() || custom_kernels_off()) return false;
+  if (!device.is_cuda() || custom_kernels_setting() != "on") return false;
   const CardUse use = card_use(device);
   return use == CardUse::kernels || (use == CardUse::operations && built_with_cuda());
 }

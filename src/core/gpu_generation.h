@@ -21,10 +21,11 @@ CardUse card_use(c10::Device device);
 /// Whether the GPU has the instructions of our tensor-core kernels, which came with Ampere.
 bool runs_tensor_core_kernels(c10::Device device);
 
-/// Whether OASIS_CUSTOM_KERNELS is off. Throws `Error` (usage) for an unknown value.
-bool custom_kernels_off();
+/// Returns OASIS_CUSTOM_KERNELS as "on" or "off", or else its list of the kernels to switch off.
+std::string custom_kernels_setting();
 
-/// Whether memory plans can count on the fused row and decoder kernels on this device.
+/// Whether memory plans can count on the fused row and decoder kernels on this device. They
+/// cannot once OASIS_CUSTOM_KERNELS switches off any kernel.
 bool has_fused_kernels(c10::Device device);
 
 /// Returns a one-line note on the fallback for a GPU older than Ampere; empty for newer GPUs.

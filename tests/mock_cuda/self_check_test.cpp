@@ -108,10 +108,21 @@ TEST_F(SelfCheck, TheSwitchLaunchesNoCustomKernel) {
   EXPECT_FALSE(exists("cache/oasis/kernel-check"));
 }
 
+TEST_F(SelfCheck, NamedKernelsAreNeitherRunNorChecked) {
+  const std::string names = "OASIS_CUSTOM_KERNELS=gelu,norm_rope";
+  const Outcome outcome = run(kUpscale, names);
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_EQ(outcome.launches("gelu_kernel") + outcome.launches("norm_rope_kernel"), 0);
+  EXPECT_GT(outcome.launches("modulated_norm_kernel"), 0);
+  const Outcome doctor = run_checked("oasis-infer --doctor", names);
+  EXPECT_EQ(doctor.launches("gelu_kernel"), 0);
+  EXPECT_THAT(doctor.output, HasSubstr("switched off by OASIS_CUSTOM_KERNELS: gelu,norm_rope"));
+}
+
 TEST_F(SelfCheck, AMisspeltSwitchIsRefused) {
-  const Outcome outcome = run(kUpscale, "OASIS_CUSTOM_KERNELS=of");
+  const Outcome outcome = run(kUpscale, "OASIS_CUSTOM_KERNELS=gelu,of");
   EXPECT_EQ(outcome.status, 2);
-  EXPECT_THAT(outcome.output, HasSubstr("OASIS_CUSTOM_KERNELS is 'of'; set it to on or off"));
+  EXPECT_THAT(outcome.output, HasSubstr("there is no kernel 'of'; set it to on, off, or"));
 }
 
 }  // namespace

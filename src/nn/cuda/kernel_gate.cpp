@@ -7,11 +7,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
 #include <mutex>
+#include <sstream>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +25,7 @@
 #include "core/gpu_inventory.h"
 #include "kernels/build_info.h"
 #include "nn/self_check/run_checks.h"
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
 namespace oasis::nn {
@@ -34,6 +38,26 @@ KernelSet kernels_of(KernelGroup group) {
   KernelSet kernels = 0;
   for (const KernelRecord& each : kCudaKernels) {
     if (each.group == group) kernels |= bit_of(each.kernel);
+  }
+  return kernels;
+}
+
+/// Reads the comma-separated `names` of OASIS_CUSTOM_KERNELS.
+KernelSet kernels_named(const std::string& names) {
+  KernelSet kernels = 0;
+  std::istringstream list(names);
+  for (std::string name; std::getline(list, name, ',');) {
+    const auto found = std::ranges::find(kCudaKernels, name, &KernelRecord::name);
+    if (found == kCudaKernels.end()) {
+      std::vector<const char*> known(kCudaKernels.size());
+      std::ranges::transform(kCudaKernels, known.begin(), &KernelRecord::name);
+      throw Error(
+          ExitCode::usage,
+          fmt::format("OASIS_CUSTOM_KERNELS: there is no kernel '{}'; set it to on, off, or "
+                      "the kernels to switch off, from {}",
+                      name, fmt::join(known, ",")));
+    }
+    kernels |= bit_of(found->kernel);
   }
   return kernels;
 }
@@ -121,7 +145,9 @@ Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCach
 
 Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cache,
                 KernelSet reported) {
-  if (custom_kernels_off()) return {0, "not used: OASIS_CUSTOM_KERNELS is off"};
+  const std::string setting = custom_kernels_setting();
+  if (setting == "off") return {0, "not used: OASIS_CUSTOM_KERNELS is off"};
+  KernelSet wanted = setting == "on" ? kAllKernels : ~kernels_named(setting);
   if (card_use(device) == CardUse::nothing) {  // `parse_device` has already reported this GPU
     return {0, "not used: they need compute capability 7.5"};
   }
@@ -135,10 +161,12 @@ Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cac
     log::warn("{}", note);
     return {0, note};
   }
-  const KernelSet wanted =
-      runs_tensor_core_kernels(device) ? kAllKernels : ~kernels_of(KernelGroup::tensor_core);
-  if (check_is_skipped()) return {wanted, "not checked: OASIS_SKIP_KERNEL_CHECK is set"};
-  return decide_by_check(device, checks, use_cache, wanted, reported);
+  if (!runs_tensor_core_kernels(device)) wanted &= ~kernels_of(KernelGroup::tensor_core);
+  Decision decision = check_is_skipped()
+                          ? Decision{wanted, "not checked: OASIS_SKIP_KERNEL_CHECK is set"}
+                          : decide_by_check(device, checks, use_cache, wanted, reported);
+  if (setting != "on") decision.summary += "; switched off by OASIS_CUSTOM_KERNELS: " + setting;
+  return decision;
 }
 
 }  // namespace

@@ -76,7 +76,7 @@ std::optional<at::Tensor> TiledAttention::attend(const AttentionPattern& pattern
                                                  const at::Tensor& v, const TokenGrid& grid) {
   if (!q.is_cuda()) return std::nullopt;
   if (!kernel_enabled(CudaKernel::masked_attention, q.device())) {
-    return decline(pattern, "this build or GPU lacks it");
+    return decline(pattern, "it is switched off, or this build or GPU lacks it");
   }
   if (!has_tile_kernels(q.device(), q.scalar_type(), q.size(3))) {
     return decline(pattern, "it needs bf16 or fp16, and heads of 32, 64 or 128 channels");
