@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 
@@ -182,6 +183,11 @@ Measure add_convolutions_command(CLI::App& command, RunOptions& run) {
   return [=, &run] { return measure_convolutions(*options, run.machine()); };
 }
 
+Measure add_kernels_command(CLI::App& command, RunOptions& run) {
+  add_run_options(command, run);
+  return [&run] { return measure_kernels(run.machine()); };
+}
+
 Measure add_lpips_command(CLI::App& command, RunOptions& run) {
   auto options = std::make_shared<bench::LpipsBench>();
   add_size(command, "--width", options->width, "Width of the frames", 1, 16);
@@ -310,6 +316,7 @@ int run(int argc, char** argv) {
   add("attention", "Time global, intra-frame, window and custom attention", &add_attention_command);
   add("convolutions", "Time several implementations of the Wan decoder's convolutions",
       &add_convolutions_command);
+  add("kernels", "Time each custom CUDA kernel against its fallback", &add_kernels_command);
   add("lpips", "Time LPIPS with VGG-16, forward and with backward", &add_lpips_command);
   add("raft", "Time one optical flow of RAFT-large", &add_raft_command);
   add("train-step", "Measure the time and memory of each phase of a training step",
@@ -327,7 +334,8 @@ int run(int argc, char** argv) {
   const std::string text = without_secrets(report.dump(2) + "\n");
   fmt::print("{}", to_stdout ? text : without_secrets(bench::as_text(report)));
   if (!json.empty()) write_file(json, text);
-  return 0;
+  const auto failed = [](const bench::Json& row) { return row.contains("failed"); };
+  return std::ranges::any_of(report.value("kernels", bench::Json::array()), failed) ? 1 : 0;
 }
 
 }  // namespace

@@ -73,6 +73,11 @@ struct ConvolutionBench {
 /// The Wan decoder's convolutions in the ways that a GPU could compute them.
 Json measure_convolutions(const ConvolutionBench& options, const Machine& machine);
 
+/// Each custom CUDA kernel and its plain form, at the sizes of kernel_work.h; on a CPU, only the
+/// plain forms, at a tiny size. The rate is that of the fused form if there is one. A form that
+/// throws is logged, and named under "failed" in its row.
+Json measure_kernels(const Machine& machine);
+
 struct TrainStepBench {
   ModelChoice model;
   /// Of it count: frames, size, batches, losses, recomputation. Weights of LPIPS and RAFT are

@@ -103,15 +103,17 @@ std::string words_of(std::string key) {
   return key;
 }
 
-/// Columns are those of the first row; the first is a name.
+/// Columns are the keys of all rows; the first is a name.
 std::string table_text(const Json& rows) {
+  Json columns = Json::object();
+  for (const Json& row : rows) columns.update(row);
   std::vector<std::vector<std::string>> lines(1);
-  for (const auto& [key, value] : rows.front().items()) {
+  for (const auto& [key, value] : columns.items()) {
     lines.front().push_back(words_of(key));
   }
   for (const Json& row : rows) {
     std::vector<std::string>& line = lines.emplace_back();
-    for (const auto& [key, value] : rows.front().items()) {
+    for (const auto& [key, value] : columns.items()) {
       line.push_back(row.contains(key) ? cell_text(row[key]) : "");
     }
   }

@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <array>
+#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -83,6 +84,11 @@ inline constexpr KernelSet kAllKernels = ~0U;
 static_assert(kCudaKernels.size() <= 8 * sizeof(KernelSet));
 
 constexpr KernelSet bit_of(CudaKernel kernel) { return 1U << static_cast<unsigned>(kernel); }
+
+/// The kernels that `bench::switch_off` has switched off for the moment, in all threads.
+inline std::atomic<KernelSet> suspended_kernels = 0;
+
+// NOLINTBEGIN(misc-unused-parameters): the bodies that no_cuda/ adds use none.
 
 /// Whether `kernel` may run on `device`: it is not switched off, this build has code for that GPU,
 /// and it has passed the self-check there (docs/gpus.md). The first call for a GPU checks this
@@ -181,5 +187,7 @@ bool try_conv_epilogue(const EpilogueOperands& operands) OASIS_NN_CUDA;
 /// `spread_pixels`, for a `result` with a column stride of 1.
 bool try_pixel_shuffle(const at::Tensor& details, const at::Tensor& pixels,
                        const at::Tensor& result, float gain, float offset) OASIS_NN_CUDA;
+
+// NOLINTEND(misc-unused-parameters)
 
 }  // namespace oasis::nn

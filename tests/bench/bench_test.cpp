@@ -112,6 +112,17 @@ TEST(Benchmarks, ConvolutionsAreMeasuredInTwoWaysOnTheCpu) {
   EXPECT_EQ(rows[0].at("gflop"), rows[1].at("gflop"));
 }
 
+TEST(Benchmarks, KernelsHaveOnlyTheirPlainFormsOnTheCpu) {
+  const Json rows = measure_kernels(kOnce).at("kernels");
+  EXPECT_EQ(rows[1].at("name"), "modulated_norm_backward");
+  EXPECT_EQ(rows.back().at("name"), "stabiliser");
+  for (const Json& row : rows) {
+    EXPECT_GT(row.value("plain_seconds", 0.0), 0) << row;
+    EXPECT_FALSE(row.contains("fused_seconds")) << row;
+    EXPECT_NE(row.contains("gb_per_second"), row.contains("tflop_per_second")) << row;
+  }
+}
+
 TEST(Benchmarks, TrainingStepIsMeasuredPartByPart) {
   TrainStepBench options;
   options.config.data.frames = 5;

@@ -185,7 +185,7 @@ bool kernel_enabled(CudaKernel kernel, c10::Device device, const KernelChecks& c
       gate.decided |= decision.decided;
     }
   }
-  return (gate.enabled & bit_of(kernel)) != 0;
+  return (gate.enabled & ~suspended_kernels & bit_of(kernel)) != 0;
 }
 
 std::string recheck_kernels(c10::Device device, const KernelChecks& checks) {
