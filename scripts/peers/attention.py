@@ -7,7 +7,8 @@ import math
 import torch
 from torch.nn.attention.flex_attention import BlockMask, flex_attention
 
-from peers.timing import Grid, compare_sides, describe_grid, time_oasis, torch_dtype
+from peers.timing import Grid, compare_sides, describe_grid, time_oasis
+from peers.tuning import torch_dtype
 
 HEAD_DIM = 128
 WINDOW_HEADS = 2

@@ -6,7 +6,8 @@ import openvino
 import torch
 from torch import nn
 
-from peers.timing import compare_sides, openvino_settings, time_oasis, torch_dtype
+from peers.timing import compare_sides, openvino_settings, time_oasis
+from peers.tuning import torch_dtype
 from peers.wan import PEER
 
 FRAMES, SIDE = 9, 96

@@ -11,7 +11,8 @@ from spandrel.architectures.Compact import Compact
 from spandrel.architectures.ESRGAN import ESRGAN
 from spandrel.architectures.SPAN import SPAN
 
-from peers.timing import compare_frame, openvino_settings, torch_dtype
+from peers.timing import compare_frame, openvino_settings
+from peers.tuning import torch_dtype
 
 
 def weight_files(*, with_esrgan: bool) -> Iterator[tuple[str, Path]]:

@@ -23,7 +23,8 @@ from torch import Tensor
 from torch.nn import functional
 
 from peers.parity import PAPER, PROMPT_TOKENS, SIZES, run
-from peers.timing import ROOT, Grid, describe_grid, time_peer, torch_dtype
+from peers.timing import ROOT, Grid, describe_grid, time_peer
+from peers.tuning import torch_dtype
 from peers.wan import PEER
 
 RANK = 32

@@ -4,7 +4,8 @@ import argparse
 import openvino
 import torch
 
-from peers.timing import openvino_settings, torch_dtype
+from peers.timing import openvino_settings
+from peers.tuning import torch_dtype
 from peers.wan import DIT_GRID, RandomDit, compare_blocks, random_latent
 
 TRACED_GRID = (3, 2, 4)  # tracing runs the network in PyTorch, so it gets a small input

@@ -5,7 +5,8 @@ import functools
 import lpips
 import torch
 
-from peers.timing import compare_sides, time_oasis, torch_dtype
+from peers.timing import compare_sides, time_oasis
+from peers.tuning import torch_dtype
 
 
 def compare_lpips(options: argparse.Namespace) -> None:

@@ -5,7 +5,8 @@ import functools
 import torch
 from torchvision.models.optical_flow import raft_large
 
-from peers.timing import ROUNDS, print_medians, time_oasis, time_peer, torch_dtype
+from peers.timing import ROUNDS, print_medians, time_oasis, time_peer
+from peers.tuning import torch_dtype
 
 
 def compare_raft(options: argparse.Namespace) -> None:

@@ -5,7 +5,8 @@ from collections.abc import Callable
 
 import torch
 
-from peers.timing import compare_sides, time_oasis, torch_dtype
+from peers.timing import compare_sides, time_oasis
+from peers.tuning import torch_dtype
 
 WIDTHS = (256, 128, 64, 64)
 TIME_UPSCALE = (1, 2, 2)

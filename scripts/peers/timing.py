@@ -45,19 +45,6 @@ def openvino_settings(options: argparse.Namespace) -> dict[str, object]:
     return {"INFERENCE_NUM_THREADS": options.threads, "INFERENCE_PRECISION_HINT": options.precision.replace("fp", "f")}
 
 
-def torch_dtype(options: argparse.Namespace) -> Any:
-    """Returns the dtype of --precision. Also sets torch's thread count, its library for fp32 matmuls, and its seed."""
-    import torch  # not every peer needs it
-
-    from peers.tuning import choose_fp32_matmul
-
-    torch.set_num_threads(options.threads)
-    if options.device == "cpu":
-        choose_fp32_matmul()
-    torch.manual_seed(0)
-    return {"fp32": torch.float32, "bf16": torch.bfloat16, "fp16": torch.float16}[options.precision]
-
-
 def time_peer(run: Callable[[], object]) -> float:
     start = time.perf_counter()
     run()

@@ -1,4 +1,5 @@
 """Settings that make PyTorch faster on a CPU. Those that help only on some CPUs are chosen by a short trial."""
+import argparse
 import contextlib
 import functools
 from collections.abc import Callable, Iterator
@@ -32,6 +33,15 @@ def choose_fp32_matmul() -> None:
     error = (multiply() - expected).norm() / expected.norm()
     if not (error <= FP32_TOLERANCE and least_seconds(multiply) < mkl_seconds):
         torch.set_float32_matmul_precision("highest")
+
+
+def torch_dtype(options: argparse.Namespace) -> torch.dtype:
+    """Returns the dtype of --precision. Also sets torch's thread count, its library for fp32 matmuls, and its seed."""
+    torch.set_num_threads(options.threads)
+    if options.device == "cpu":
+        choose_fp32_matmul()
+    torch.manual_seed(0)
+    return {"fp32": torch.float32, "bf16": torch.bfloat16, "fp16": torch.float16}[options.precision]
 
 
 def uses_onednn() -> bool:

@@ -10,8 +10,8 @@ from typing import Any
 import diffusers
 import torch
 
-from peers.timing import Grid, compare_sides, describe_grid, time_oasis, time_peer, torch_dtype
-from peers.tuning import attention_is_faster_in_fp32, fp32_attention, uses_onednn
+from peers.timing import Grid, compare_sides, describe_grid, time_oasis, time_peer
+from peers.tuning import attention_is_faster_in_fp32, fp32_attention, torch_dtype, uses_onednn
 
 PEER = f"diffusers {diffusers.__version__} on torch {torch.__version__}"
 DIT_GRID = (9, 45, 80)  # 33 frames of 720p
