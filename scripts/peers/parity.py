@@ -21,7 +21,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from peers.timing import Grid, describe_grid
-from peers.wan import PEER
+from peers.wan import PEER, latent_statistics
 
 # The largest accepted RMS difference of the frames, as a fraction of the reference's standard deviation.
 TOLERANCES = {"fp32": 2e-4, "fp16": 2e-2, "bf16": 1e-1}
@@ -95,6 +95,17 @@ def pass_mask(masks: list[Tensor], _attention: torch.nn.Module, arguments: tuple
     return hidden_states, context, torch.stack(masks)[None], rotary_embedding
 
 
+def encode(vae: Any, clip: Tensor, step: Step) -> Tensor:
+    mean, std = latent_statistics(vae)
+    upscaled = functional.interpolate(clip.to(vae.device).permute(3, 0, 1, 2) / 127.5 - 1, scale_factor=4, mode=step.filter)
+    return (vae.encode(upscaled[None]).latent_dist.mode() - mean) / std
+
+
+def take_step(dit: Any, latent: Tensor, prompt: Tensor, step: Step) -> Tensor:
+    context = functional.pad(prompt, (0, 0, 0, PROMPT_TOKENS - len(prompt)))[None].to(latent.device)
+    return latent - step.sigma * dit(latent, torch.tensor([step.timestep], device=latent.device), context).sample
+
+
 @torch.no_grad()
 def run_diffusers(weights: Path, clip: Tensor, prompt: Tensor, head_map: HeadMap, grid: Grid, device: str,
                   step: Step = PAPER) -> dict[str, Tensor]:
@@ -102,14 +113,10 @@ def run_diffusers(weights: Path, clip: Tensor, prompt: Tensor, head_map: HeadMap
     torch.backends.cuda.matmul.allow_tf32 = torch.backends.cudnn.allow_tf32 = False
     dit = diffusers.WanTransformer3DModel.from_pretrained(weights / "transformer", local_files_only=True).to(device)
     vae = diffusers.AutoencoderKLWan.from_pretrained(weights / "vae", local_files_only=True).to(device)
-    mean, std = (torch.tensor(vae.config[key], device=device).view(-1, 1, 1, 1) for key in ("latents_mean", "latents_std"))
-    upscaled = functional.interpolate(clip.to(device).permute(3, 0, 1, 2) / 127.5 - 1, scale_factor=4, mode=step.filter)
-    latent = (vae.encode(upscaled[None]).latent_dist.mode() - mean) / std
-    context = functional.pad(prompt, (0, 0, 0, PROMPT_TOKENS - len(prompt)))[None].to(device)
+    latent, (mean, std) = encode(vae, clip, step), latent_statistics(vae)
 
     def restore() -> Tensor:
-        restored = latent - step.sigma * dit(latent, torch.tensor([step.timestep], device=device), context).sample
-        return vae.decode(restored * std + mean).sample[0].permute(1, 2, 3, 0).cpu()
+        return vae.decode(take_step(dit, latent, prompt, step) * std + mean).sample[0].permute(1, 2, 3, 0).cpu()
 
     with_global_heads = restore()
     masks = pattern_masks(grid, device)
@@ -132,6 +139,10 @@ def convert(programs: Path, weights: Path, prompt: Tensor, model: Path) -> None:
     safetensors.torch.save_file({"prompt": prompt}, prompt_file)
     run(programs / "oasis-convert", "wan", "--dit", weights / "transformer", "--vae", weights / "vae",
         "--prompt", prompt_file, "--encode-lq", PAPER.filter, model)
+
+
+def write_head_map(model: Path, head_map: HeadMap) -> None:
+    (model / "head_map.yaml").write_text(f"format: 1\nwindow: {list(WINDOW)}\nlayers: {json.dumps(head_map)}\n")
 
 
 def run_oasis(options: argparse.Namespace, model: Path, clip: Tensor) -> Tensor:
@@ -165,7 +176,7 @@ def compare_parity(options: argparse.Namespace) -> None:
                     for layer in range(sizes["num_layers"])]
         convert(options.bin, weights, prompt, model)
         ours = {"global": run_oasis(options, model, clip)}
-        (model / "head_map.yaml").write_text(f"format: 1\nwindow: {list(WINDOW)}\nlayers: {json.dumps(head_map)}\n")
+        write_head_map(model, head_map)
         ours["routed"] = run_oasis(options, model, clip)
         theirs = run_diffusers(weights, clip, prompt, head_map, grid, options.device)  # last, since torch keeps its memory
 

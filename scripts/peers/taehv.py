@@ -13,6 +13,10 @@ TIME_UPSCALE = (1, 2, 2)
 BLOCKS = 3
 
 
+def apply_block(block: torch.nn.Module, x: torch.Tensor, before: torch.Tensor) -> torch.Tensor:
+    return block(torch.cat([x, before], 1)).add_(x).relu_()
+
+
 class Decoder:
     """Decodes latents [T, 16, h, w] to frames [4T - 3, 3, 8h, 8w], one frame at a time, which is fastest on a CPU."""
 
@@ -25,10 +29,20 @@ class Decoder:
             return torch.nn.Sequential(conv(2 * width, width), relu, conv(width, width), relu, conv(width, width))
 
         self.layout = layout
+        self.apply_block: Callable[..., torch.Tensor] = apply_block  # which a caller may compile
         self.first, self.last = conv(16, WIDTHS[0]), conv(WIDTHS[-1], 3)
         self.blocks = [[block(width) for _ in range(BLOCKS)] for width in WIDTHS[:-1]]
         self.grow = [conv(width, times * width, 1, bias=False) for width, times in zip(WIDTHS, TIME_UPSCALE)]
         self.narrow = [conv(width, narrower, bias=False) for width, narrower in zip(WIDTHS, WIDTHS[1:])]
+
+    def state_dict(self) -> dict[str, torch.Tensor]:
+        """Returns the weights under TAEHV's names, which also count the layers without weights."""
+        layers = {"1": self.first, "22": self.last}
+        for level, blocks in enumerate(self.blocks):
+            start = 3 + level * (BLOCKS + 3)
+            layers |= {f"{start + index}.conv": block for index, block in enumerate(blocks)}
+            layers |= {f"{start + BLOCKS + 1}.conv": self.grow[level], f"{start + BLOCKS + 2}": self.narrow[level]}
+        return {f"decoder.{place}.{name}": weight for place, layer in layers.items() for name, weight in layer.state_dict().items()}
 
     def __call__(self, latents: torch.Tensor) -> torch.Tensor:
         memory: dict[torch.nn.Module, torch.Tensor] = {}
@@ -41,7 +55,7 @@ class Decoder:
             for block in self.blocks[level]:
                 before = memory[block] if block in memory else torch.zeros_like(x)
                 memory[block] = x
-                x = block(torch.cat([x, before], 1)).add_(x).relu_()
+                x = self.apply_block(block, x, before)
             # TAEHV upsamples before its 1x1 convolution. This order gives the same frames, and is faster.
             for frame in self.grow[level](x).split(WIDTHS[level], 1):
                 doubled = torch.nn.functional.interpolate(frame.contiguous(memory_format=self.layout), scale_factor=2)

@@ -26,12 +26,12 @@ import yaml  # type: ignore[import-untyped]
 from safetensors.torch import load_file
 
 from peers.timing import ROOT, ROUNDS, print_medians
+from peers.training_step import RATE, TEXT_LENGTH, TrainingStep, make_projector
 from peers.tuning import choose_fp32_matmul
 from peers.wan import PEER, with_channels_last
 
 HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
-TEXT_DIM, TEXT_LENGTH, TIMESTEP, SIGMA = 16, 512, 799.0, 0.799
-RATE, WARMUP, EMA_DECAY = 1e-4, 4, 0.8
+TEXT_DIM, WARMUP, EMA_DECAY = 16, 4, 0.8
 
 
 class Step(NamedTuple):
@@ -49,8 +49,14 @@ def random_t5() -> dict[str, torch.Tensor]:
     return {f"{name}.weight": torch.randn(shape) * 0.1 + (len(shape) == 1) for name, shape in shapes.items()}
 
 
-def prepare(options: argparse.Namespace, work: Path, dit: Any, vae: Any) -> None:
-    """Writes the start model, one packed sample and the configuration."""
+def small_dit() -> Any:
+    return diffusers.WanTransformer3DModel(
+        num_attention_heads=len(HEADS[0]), num_layers=len(HEADS), ffn_dim=2048, text_dim=TEXT_DIM, freq_dim=32
+    )
+
+
+def prepare(options: argparse.Namespace, work: Path, dit: Any, vae: Any, loss: dict[str, str]) -> None:
+    """Writes the start model, one packed sample and the configuration, which overrides the keys in `loss`."""
     dit.save_pretrained(work / "transformer")
     vae.save_pretrained(work / "vae")
     torch.save(random_t5(), work / "t5.pth")
@@ -66,7 +72,7 @@ def prepare(options: argparse.Namespace, work: Path, dit: Any, vae: Any) -> None
         "train": {"steps": options.steps},
         "batch": {"global": 1},
         "data": {"train": "packed", "flip": False, "threads": 1, "ahead": 2, **size},
-        "loss": {"lpips": "off", "warp": "off"},
+        "loss": loss,
         "optimizer": {"rate": RATE, "warmup": WARMUP, "ema": EMA_DECAY},
     }
     (work / "train.yaml").write_text(yaml.safe_dump(config))
@@ -113,38 +119,23 @@ def route_heads(dit: Any, grid: tuple[int, int, int]) -> None:
         block.attn1.processor = masked(block.attn1.processor, torch.stack([masks[name] for name in patterns])[None])
 
 
-def decode_unclamped(vae: Any, latent: torch.Tensor) -> torch.Tensor:
-    pieces: list[torch.Tensor] = []
-    with vae.decoder.register_forward_hook(lambda _module, _inputs, piece: pieces.append(piece)):
-        vae.decode(latent)
-    return torch.cat(pieces, 2)
-
-
-def train_pytorch(options: argparse.Namespace, work: Path, dit: Any, vae: Any) -> list[Step]:
+def train_pytorch(options: argparse.Namespace, work: Path, dit: Any, vae: Any,
+                  frame_losses: Callable[[torch.Tensor, torch.Tensor], torch.Tensor] | None = None) -> list[Step]:
     route_heads(dit, (1 + options.frames // 4, options.size // 16, options.size // 16))
-    mean, std = (torch.tensor(v).view(1, -1, 1, 1, 1) for v in (vae.config.latents_mean, vae.config.latents_std))
-    projector = {k: v.clone().requires_grad_() for k, v in load_file(work / "start/projector.safetensors").items()}
+    projector, stored = make_projector(), load_file(work / "start/projector.safetensors")
+    projector.load_state_dict({name: stored[f"proj.{name}"].view_as(weight) for name, weight in projector.named_parameters()})
     prompt = F.pad(load_file(work / "start/empty_prompt.safetensors")["context"], (0, 0, 0, TEXT_LENGTH - 1))[None]
     sample = {k[:2]: v[None] / 127.5 - 1 for k, v in load_file(work / "packed/samples-000000.safetensors").items()}
-    lq, hq = torch.cat([sample["lq"][:, :, :1]] * 3 + [sample["lq"]], 2), sample["hq"]
-    weights = [*dit.parameters(), *projector.values()]
-    ema = [weight.detach().clone() for weight in weights]
-    optimizer = torch.optim.AdamW(weights, lr=RATE)
-    schedule = torch.optim.lr_scheduler.LambdaLR(optimizer, lambda step: min(1, step / WARMUP))
+    take_step = TrainingStep(dit, projector, vae, prompt, frame_losses)
+    ema = [weight.detach().clone() for weight in take_step.weights]
+    schedule = torch.optim.lr_scheduler.LambdaLR(take_step.optimizer, lambda step: min(1, step / WARMUP))
     steps = []
     for _ in range(options.steps):
-        optimizer.zero_grad()
-        z = F.conv3d(lq, projector["proj.weight"].view(16, 3, 4, 2, 2), projector["proj.bias"], stride=(4, 2, 2))
-        z = z - SIGMA * dit(z, torch.tensor([TIMESTEP]), prompt).sample
-        loss = F.mse_loss(z, (vae.encode(hq).latent_dist.mean - mean) / std)
-        loss = loss + F.mse_loss(decode_unclamped(vae, z * std + mean), hq)
-        loss.backward()
-        norm = torch.nn.utils.clip_grad_norm_(weights, 1.0)
-        optimizer.step()
+        loss, norm = take_step([(sample["lq"], sample["hq"])])
         schedule.step()
-        for average, weight in zip(ema, weights):
+        for average, weight in zip(ema, take_step.weights):
             average.lerp_(weight.detach(), 1 - EMA_DECAY)
-        steps.append(Step(loss.item(), norm.item(), time.process_time()))
+        steps.append(Step(loss, norm, time.process_time()))
     return steps
 
 
@@ -166,12 +157,9 @@ def compare_training(options: argparse.Namespace) -> None:
     torch.set_num_threads(1)
     choose_fp32_matmul()
     torch.manual_seed(0)
-    dit = diffusers.WanTransformer3DModel(
-        num_attention_heads=len(HEADS[0]), num_layers=len(HEADS), ffn_dim=2048, text_dim=TEXT_DIM, freq_dim=32
-    )
-    vae = diffusers.AutoencoderKLWan().requires_grad_(False)
+    dit, vae = small_dit(), diffusers.AutoencoderKLWan().requires_grad_(False)
     with tempfile.TemporaryDirectory() as folder:
-        prepare(options, Path(folder), dit, vae)
+        prepare(options, Path(folder), dit, vae, {"lpips": "off", "warp": "off"})
         last = copy.deepcopy(vae)
         with_channels_last(last)
         rounds = [time_round(options, Path(folder), dit, [vae, last]) for _ in range(ROUNDS)]

@@ -1,8 +1,6 @@
 """The 1.3B model and its parts against diffusers, with random weights."""
 import argparse
 import functools
-import json
-import statistics
 import time
 from collections.abc import Callable
 from typing import Any
@@ -10,7 +8,7 @@ from typing import Any
 import diffusers
 import torch
 
-from peers.timing import Grid, compare_sides, describe_grid, time_oasis, time_peer
+from peers.timing import Grid, compare_sides, describe_grid, time_oasis
 from peers.tuning import attention_is_faster_in_fp32, fp32_attention, torch_dtype, uses_onednn
 
 PEER = f"diffusers {diffusers.__version__} on torch {torch.__version__}"
@@ -68,6 +66,12 @@ def with_channels_last(network: torch.nn.Module) -> None:
             layer.to(memory_format=layouts[layer.weight.dim()])
 
 
+def latent_statistics(vae: Any) -> tuple[torch.Tensor, torch.Tensor]:
+    """Returns the mean and standard deviation of the VAE's latent channels, by which the DiT's input is normalised."""
+    mean, std = torch.tensor([vae.config.latents_mean, vae.config.latents_std], device=vae.device).view(2, -1, 1, 1, 1)
+    return mean, std
+
+
 def random_decoder(dtype: torch.dtype, *, channels_last: bool = False) -> Network:
     vae = build(diffusers.AutoencoderKLWan, dtype)
     del vae.encoder  # it is never used, so it should not count towards the peak RSS
@@ -120,27 +124,3 @@ def time_whole_model(options: argparse.Namespace) -> tuple[str, dict[str, float]
     decode(latent)
     end = time.perf_counter()
     return f"{name}, channels last", {"dit": restored - projected, "decode": end - restored, "model": end - start}
-
-
-@torch.inference_mode()
-def time_diffusers(options: argparse.Namespace) -> None:
-    on_cpu, dtype = options.device == "cpu", torch_dtype(options)
-
-    def timed(name: str, network: Network) -> dict[str, object]:
-        latent = random_latent(options.grid or ((1, 4, 4) if on_cpu else DIT_GRID), dtype)
-
-        def run() -> None:
-            network(latent)
-            if not on_cpu:
-                torch.cuda.synchronize(options.device)
-
-        run()
-        return {"name": name, "median_seconds": statistics.median(time_peer(run) for _ in range(3))}
-
-    with torch.device(options.device):  # initialising the random weights on a CPU would take minutes
-        rows = [timed("dit", RandomDit(options.layers or 30, dtype)), timed("decode", random_decoder(dtype))]
-    report = json.dumps({"diffusers": diffusers.__version__, "torch": torch.__version__, "stages": rows}, indent=1)
-    if options.json:
-        options.json.write_text(report)
-    else:
-        print(report)

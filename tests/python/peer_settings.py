@@ -76,3 +76,13 @@ def test_a_peer_has_no_temporary_fp32_weights() -> None:
         wan.build(wan.diffusers.WanTransformer3DModel, torch.bfloat16, num_attention_heads=1, num_layers=1, ffn_dim=8)
     assert types == {torch.bfloat16}
     assert torch.get_default_dtype() == torch.float32
+
+
+@torch.no_grad()
+def test_the_tuned_decoder_is_one_graph_and_gives_the_frames_of_diffusers() -> None:
+    vae = wan.build(wan.diffusers.AutoencoderKLWan, torch.float64, base_dim=8, num_res_blocks=0)
+    latent = wan.random_latent((3, 1, 2), torch.float64)
+    expected = vae.decode(latent).sample
+    importlib.import_module("peers.tuned_diffusers").tune(None, vae, None, "cpu")
+    vae.decoder.compile(backend="eager", fullgraph=True, dynamic=False)
+    torch.testing.assert_close(vae.decode(latent).sample, expected, atol=1e-4, rtol=0)

@@ -1,0 +1,83 @@
+"""A step of configs/stage1.yaml in plain PyTorch, with diffusers' DiT and VAE."""
+import argparse
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import diffusers
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from peers.alone import timed_row, write_report
+from peers.tuning import torch_dtype
+from peers.wan import PEER, build, latent_statistics, with_channels_last
+
+TIMESTEP, SIGMA, TEXT_LENGTH, RATE = 799.0, 0.799, 512, 1e-4
+
+
+def make_projector() -> torch.nn.Conv3d:
+    """Returns pixel unshuffle and a linear layer, as one convolution."""
+    return torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2))
+
+
+def decode_unclamped(vae: Any, latent: Tensor) -> Tensor:
+    pieces: list[Tensor] = []
+    with vae.decoder.register_forward_hook(lambda _module, _inputs, piece: pieces.append(piece)):
+        vae.decode(latent)
+    return torch.cat(pieces, 2)
+
+
+@dataclass
+class TrainingStep:
+    """Trains the DiT and the projector, whose weights are fp32. They compute in the type of the frozen VAE."""
+
+    dit: Any
+    projector: torch.nn.Module
+    vae: Any
+    prompt: Tensor
+    frame_losses: Callable[[Tensor, Tensor], Tensor] | None = None  # besides the latent and pixel losses
+
+    def __post_init__(self) -> None:
+        self.weights = [*self.dit.parameters(), *self.projector.parameters()]
+        self.optimizer = torch.optim.AdamW(self.weights, lr=RATE, fused=self.prompt.is_cuda or None)
+        self.timestep = torch.tensor([TIMESTEP], device=self.prompt.device)
+        self.mean, self.std = latent_statistics(self.vae)
+
+    def loss(self, lq: Tensor, hq: Tensor) -> Tensor:
+        dtype = self.vae.dtype
+        target = (self.vae.encode(hq.to(dtype)).latent_dist.mean - self.mean) / self.std
+        with torch.autocast(hq.device.type, dtype, enabled=dtype != torch.float32):
+            latent = self.projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
+            latent = latent - SIGMA * self.dit(latent, self.timestep, self.prompt).sample
+        video = decode_unclamped(self.vae, (latent * self.std + self.mean).to(dtype)).float()
+        loss = functional.mse_loss(latent.float(), target) + functional.mse_loss(video, hq)
+        return loss + self.frame_losses(video, hq) if self.frame_losses else loss
+
+    def __call__(self, samples: Sequence[tuple[Tensor, Tensor]]) -> tuple[float, float]:
+        """Takes (LQ, HQ) pairs of [1, 3, frames, height, width] one at a time. Returns the loss and the gradient's norm."""
+        losses = []
+        for lq, hq in samples:
+            loss = self.loss(lq, hq) / len(samples)
+            loss.backward()
+            losses.append(loss.detach())
+        norm = torch.nn.utils.clip_grad_norm_(self.weights, 1.0)
+        self.optimizer.step()
+        self.optimizer.zero_grad()
+        return torch.stack(losses).sum().item(), norm.item()
+
+
+def time_step(options: argparse.Namespace) -> None:
+    """Times the 1.3B model with global heads, all four losses and no EMA, on samples that are already on the device."""
+    from peers.frame_losses import FrameLosses  # not every user of this module needs torchvision
+
+    dtype, (latents, rows, columns) = torch_dtype(options), options.grid or (5, 20, 40)
+    with torch.device(options.device):
+        dit = diffusers.WanTransformer3DModel(num_attention_heads=12, num_layers=options.layers or 30, ffn_dim=8960)
+        vae = build(diffusers.AutoencoderKLWan, dtype).requires_grad_(False)
+        step = TrainingStep(dit, make_projector(), vae, torch.randn(1, TEXT_LENGTH, 4096), FrameLosses(dtype))
+        lq, hq = (torch.rand(1, 3, 4 * latents - 3, scale * rows, scale * columns) * 2 - 1 for scale in (4, 16))
+    with_channels_last(vae)
+    torch.backends.cudnn.benchmark = True
+    row = timed_row("step", lambda: step([(lq, hq)] * options.batch), options.device, rounds=1)
+    write_report(options, f"{PEER}, eager, channels last" + ", with cuDNN's autotuner and fused AdamW" * hq.is_cuda, stages=[row])
