@@ -1,19 +1,23 @@
-"""Runs the steps of a plan in order, and saves the report after each."""
+"""Runs the steps of a plan, several at a time where the plan allows it, and saves the report after each."""
 
 import fcntl
+import math
 import os
 import shutil
 import signal
 import subprocess
 import sys
+import threading
 import time
+from collections.abc import Callable
+from concurrent import futures
 from pathlib import Path
 
-from . import report
+from . import progress, report
 from .machine import Machine
-from .plan import Decision, Step
+from .plan import Decision, Step, next_step
 from .report import Outcome
-from .runner import Runner, StepFailed, StepSkipped
+from .runner import Runner, StepFailed, StepSkipped, Stopped
 
 
 def say(text: str) -> None:
@@ -23,11 +27,15 @@ def say(text: str) -> None:
 def run_step(step: Step, runner: Runner, outcome: Outcome) -> None:
     start = time.monotonic()
     try:
+        shutil.rmtree(runner.folder, ignore_errors=True)
+        runner.folder.mkdir()
         for name in step.downloads:  # The downloader detects a stalled connection itself.
             runner.call("{bin}/oasis-models get " + name)
         runner.seconds = 3600 * step.hours
         step.action(runner)
         outcome.status = "passed"
+    except Stopped:
+        outcome.status = "unfinished"
     except subprocess.TimeoutExpired:
         outcome.status, outcome.reason = "timed out", f"stopped after {60 * step.hours:g} minutes"
     except StepSkipped as error:
@@ -38,6 +46,33 @@ def run_step(step: Step, runner: Runner, outcome: Outcome) -> None:
         outcome.status, outcome.reason = "failed", f"{type(error).__name__}: {error}"
     finally:
         outcome.seconds, outcome.notes = round(time.monotonic() - start), runner.notes
+
+
+def run_steps(waiting: list[Step], outcomes: dict[str, Outcome], machine: Machine, minutes: float,
+              make_runner: Callable[[Step, threading.Event], Runner], save: Callable[[], object]) -> None:
+    """Returns when all steps have ended or `minutes` have passed. No command outlives this call."""
+    deadline, stop = time.monotonic() + 60 * minutes, threading.Event()
+    running: dict[futures.Future[None], Step] = {}
+    with futures.ThreadPoolExecutor(machine.cores) as pool:
+        try:
+            while (waiting or running) and time.monotonic() < deadline:
+                save()
+                while step := next_step(waiting, list(running.values()), machine):
+                    waiting.remove(step)
+                    outcome = outcomes[step.name]
+                    if lacking := [name for name in step.after if outcomes[name].status != "passed"]:
+                        outcome.status, outcome.reason = "skipped", f"needs the step {lacking[0]}"
+                        say(f"{step.name}: skipped ({outcome.reason})")
+                    else:
+                        say(f"{step.name}: started")
+                        running[pool.submit(run_step, step, make_runner(step, stop), outcome)] = step
+                timeout = min(deadline - time.monotonic(), threading.TIMEOUT_MAX)
+                for ended in futures.wait(running, timeout, futures.FIRST_COMPLETED).done:
+                    ended.result()
+                    outcome = outcomes[running.pop(ended).name]
+                    say(f"{outcome.name}: {outcome.status} ({outcome.reason or f'{outcome.seconds} s'})")
+        finally:
+            stop.set()
 
 
 def prepare_environment(machine: Machine, work: Path) -> None:
@@ -53,12 +88,19 @@ def prepare_environment(machine: Machine, work: Path) -> None:
 
 
 def run_check(plan: list[Decision], machine: Machine, heading: str, programs: Path, out: Path,
-              runner: type[Runner] = Runner) -> int:
+              runner: type[Runner] = Runner, minutes: float = math.inf) -> int:
     """Returns the exit code, which is 0 if a step passed and all others passed or were skipped."""
-    work = out / "gpu_check.work"
+    work, device = out / progress.WORK, "cuda:0" if machine.gpus else "cpu"
     outcomes = {each.step.name: Outcome(each.step.name, each.step.size, "skipped" if each.obstacle else "unfinished", each.obstacle)
                 for each in plan}
     description = "\n".join([heading, *[report.MOCKED] * ("MOCK_CUDA_GPU" in os.environ), machine.describe()])
+
+    def make_runner(step: Step, stop: threading.Event) -> Runner:
+        return runner(programs, out, work, device, step.name, step.cores and min(step.cores, machine.cores), stop)
+
+    def save() -> str:
+        return report.save(out, description, list(outcomes.values()))
+
     out.mkdir(parents=True, exist_ok=True)
     with (out / "log.txt").open("a") as log:
         try:
@@ -67,26 +109,21 @@ def run_check(plan: list[Decision], machine: Machine, heading: str, programs: Pa
             sys.exit(f"error: another check is writing to {out}. Wait for it, or set OUT.")
         except OSError:
             say("this file system has no locks; do not run two checks at once")
-        log.truncate(0)
-        for name in outcomes:
-            for file in report.result_files(out, name):
-                file.unlink()
-        shutil.rmtree(work, ignore_errors=True)
-        work.mkdir()
+        if finished := progress.begin(out, list(outcomes), programs, machine):
+            say(f"continuing after {len(finished)} finished steps; to start again, delete {os.path.relpath(out)}")
+        outcomes |= finished
         prepare_environment(machine, work)
         say(f"the programs' output goes to {os.path.relpath(out)}/log.txt")
         try:
-            for step in (each.step for each in plan if not each.obstacle):
-                report.save(out, description, list(outcomes.values()))
-                outcome = outcomes[step.name]
-                print(f"[gpu_check] {step.name}: ", end="", flush=True)
-                if step.after and outcomes[step.after].status != "passed":
-                    outcome.status, outcome.reason = "skipped", f"needs the step {step.after}"
-                else:
-                    run_step(step, runner(programs, out, work, "cuda:0" if machine.gpus else "cpu", step.name), outcome)
-                print(f"{outcome.status} ({outcome.reason or f'{outcome.seconds} s'})", flush=True)
+            waiting = [each.step for each in plan if outcomes[each.step.name].status == "unfinished"]
+            run_steps(waiting, outcomes, machine, minutes, make_runner, save)
         finally:
-            shutil.rmtree(work, ignore_errors=True)
-            print("\n" + report.save(out, description, list(outcomes.values())))
+            statuses = {outcome.status for outcome in outcomes.values()}
+            if "unfinished" not in statuses:
+                shutil.rmtree(work, ignore_errors=True)
+            print("\n" + save())
+            if "unfinished" in statuses:
+                say(f"the same command continues with the unfinished steps; {progress.kept_gb(out):.1f} GB are kept for it in "
+                    + os.path.relpath(work))
             say(f'please paste {os.path.relpath(out)}/report.txt into a "GPU report" issue')
-    return 0 if {outcome.status for outcome in outcomes.values()} - {"skipped"} == {"passed"} else 1
+    return 0 if statuses - {"skipped"} == {"passed"} else 1

@@ -1,4 +1,4 @@
-"""Finds the GPUs, RAM and disk space that the check may use."""
+"""Finds the GPUs, cores, RAM and disk space that the check may use."""
 
 import os
 import re
@@ -38,6 +38,7 @@ class Machine:
     disk: float  # free GB in the folder of the results
     tools: frozenset[str] = frozenset()
     other_disks: Mapping[str, Disk] = field(default_factory=dict)  # of MODELS and HUB, where they are not on that disk
+    cores: int = 1
 
     @property
     def capability(self) -> float:
@@ -46,7 +47,7 @@ class Machine:
     def describe(self) -> str:
         gpus = [gpu.description for gpu in self.gpus] or ["DEVICE=cpu: no GPU is checked"]
         others = "".join(f", {disk.free:.0f} GB in {disk.folder}" for disk in dict.fromkeys(self.other_disks.values()))
-        return "\n".join([*gpus, f"free: {self.ram:.1f} GB of RAM, {self.disk:.0f} GB of disk{others}"])
+        return "\n".join([*gpus, f"free: {self.cores} cores, {self.ram:.1f} GB of RAM, {self.disk:.0f} GB of disk{others}"])
 
 
 def query(fields: str) -> list[list[str]]:
@@ -79,17 +80,32 @@ def find_gpus(device: str) -> tuple[Gpu, ...]:
     return tuple(gpus[:2])
 
 
+def numbers(file: Path, pattern: str) -> list[int]:
+    return [int(text) for text in re.findall(pattern, file.read_text())] if os.access(file, os.R_OK) else []
+
+
+def cgroups(root: Path, controller: str) -> list[Path]:
+    """Returns the folders of this process's control groups and of their parents, in version 1 and 2."""
+    entries = re.findall(rf"(?m)^\d+:({controller}|):/(.*)$", (root / "proc/self/cgroup").read_text())
+    return [root / "sys/fs/cgroup" / name / group for name, path in entries for group in (Path(path), *Path(path).parents)]
+
+
 def available_ram(root: Path = Path("/")) -> float:
     """Returns the available GB, within the limits of a container or a Slurm job."""
-    def numbers(file: Path, pattern: str) -> list[int]:
-        return [int(text) for text in re.findall(pattern, file.read_text())] if os.access(file, os.R_OK) else []
-
     limits = [1024 * kib for kib in numbers(root / "proc/meminfo", r"MemAvailable: *(\d+)")]
-    for controller, path in re.findall(r"(?m)^\d+:(memory|):/(.*)$", (root / "proc/self/cgroup").read_text()):
-        for group in (Path(path), *Path(path).parents):
-            name = "memory.limit_in_bytes" if controller else "memory.max"
-            limits += numbers(root / "sys/fs/cgroup" / controller / group / name, r"\d+")
+    for group in cgroups(root, "memory"):
+        limits += numbers(group / "memory.max", r"\d+") + numbers(group / "memory.limit_in_bytes", r"\d+")
     return min(limits) / 1e9
+
+
+def available_cores(root: Path = Path("/")) -> int:
+    """Returns the cores of the affinity mask, within a container's quota."""
+    limits = [len(os.sched_getaffinity(0))]
+    for group in cgroups(root, "cpu,cpuacct"):
+        quota = [number for name in ("cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us") for number in numbers(group / name, r"-?\d+")]
+        if len(quota) == 2 and quota[0] > 0:  # microseconds of CPU time, and of the period
+            limits.append(max(1, quota[0] // quota[1]))
+    return min(limits)
 
 
 def free_disk(folder: Path) -> float:

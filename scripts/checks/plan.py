@@ -1,8 +1,8 @@
-"""Decides which steps run on a machine, and at which size. Nothing here touches that machine."""
+"""Decides which steps run on a machine, at which size, and when. Nothing here touches that machine."""
 
 import itertools
 from collections import defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Optional
 
@@ -28,9 +28,10 @@ class Step:
     needs: Needs
     action: Callable[[Runner], None]
     size: str = ""
-    after: str = ""  # the step that must have passed
+    after: tuple[str, ...] = ()  # the earlier steps that must have passed
     downloads: tuple[str, ...] = ()  # names in the catalogue
     hours: float = 1  # a command that takes longer is assumed to hang
+    cores: Optional[int] = None  # how many it uses beside other steps; None if it runs alone, as a timed step must
 
 
 @dataclass(frozen=True)
@@ -72,6 +73,18 @@ def find_obstacle(needs: Needs, machine: Machine, space: Space, free_space: Spac
     return "; ".join(f"needs {needed:.3g} GB of {what}, has {free:.1f}" for what, needed, free in amounts if needed > free)
 
 
+def select(steps: list[Step], names: Collection[str]) -> list[Step]:
+    """Returns the named steps and those that they need, or all steps if none is named."""
+    known = dict.fromkeys(step.name for step in steps)
+    if unknown := [name for name in names if name not in known]:
+        raise ValueError(f"there is no step {', '.join(unknown)}; with these options, the steps are {' '.join(known)}")
+    wanted = set(names or known)
+    for step in reversed(steps):
+        if step.name in wanted:
+            wanted.update(step.after)
+    return [step for step in steps if step.name in wanted]
+
+
 def decide(steps: list[Step], machine: Machine, missing: Mapping[str, Download]) -> list[Decision]:
     """`missing` has the downloads that are not installed yet."""
     free_space: Space = {None: machine.disk}
@@ -84,11 +97,26 @@ def decide(steps: list[Step], machine: Machine, missing: Mapping[str, Download])
             obstacle = find_obstacle(step.needs, machine, space, free_space)
             if not obstacle:
                 break
-        if not obstacle and step.after and decisions[step.after].obstacle:
-            obstacle = f"needs the step {step.after}"
+        obstacle = obstacle or next((f"needs the step {other}" for other in step.after if decisions[other].obstacle), "")
         if not obstacle:
             free_space = {disk: free - space.get(disk, 0) for disk, free in free_space.items()}
             missing = {entry: download for entry, download in missing.items() if entry not in step.downloads}
         size = sum(download.size for download in downloads)
         decisions[name] = Decision(step, obstacle, 0 if obstacle else size)
     return list(decisions.values())
+
+
+def fit_together(steps: list[Step], machine: Machine) -> bool:
+    cores = [step.cores for step in steps if step.cores is not None]
+    needs = [step.needs for step in steps]
+    total = Needs(0, sum(each.vram for each in needs), sum(each.ram for each in needs), 0, max(each.gpus for each in needs))
+    return len(cores) == len(steps) and sum(cores) <= machine.cores and not find_obstacle(total, machine, {}, {})
+
+
+def next_step(waiting: list[Step], running: list[Step], machine: Machine) -> Optional[Step]:
+    """Returns the first waiting step that can start now. No step overtakes one that runs alone."""
+    if not running:
+        return next(iter(waiting), None)
+    unfinished = {step.name for step in waiting + running}
+    candidates = itertools.takewhile(lambda step: step.cores is not None, waiting)
+    return next((step for step in candidates if unfinished.isdisjoint(step.after) and fit_together([*running, step], machine)), None)

@@ -65,7 +65,8 @@ def try_metric(run: Runner) -> None:
 
 
 def try_model(run: Runner) -> None:
-    run.call(f"{{bin}}/oasis-infer {LQ} {{work}}/{{name}}.mkv --model {{name}} --scale 4 --codec ffv1 --offline --device {{device}}")
+    run.call(f"{{bin}}/oasis-infer {LQ} {{work}}/{{name}}.mkv --model {{name}} --scale 4 --codec ffv1 --offline --overwrite "
+             "--device {device}")
     run.notes.append(score(run, "{work}/{name}.mkv", "psnr_y,ssim_y"))
     if run.name != "bicubic":
         run.notes[-1] += "; bicubic: " + require_finite(json.loads((run.out / "bicubic.json").read_bytes())["means"])
@@ -130,15 +131,15 @@ def published_steps(machine: Machine) -> list[Step]:
     small = needs(3, 3, 3)
 
     def model(name: str, wanted: Needs = small) -> Step:
-        return Step(name, wanted, try_model, after="bicubic", downloads=(name,), hours=hours)
+        return Step(name, wanted, try_model, after=("bicubic",), downloads=(name,), hours=hours)
 
     def metric(name: str, weights: str) -> Step:
-        return Step(name, small, try_metric, after="bicubic", downloads=(weights,), hours=hours)
+        return Step(name, small, try_metric, after=("bicubic",), downloads=(weights,), hours=hours)
 
-    sample, losses = "one sample of 17 frames of 640x320", ("lpips-vgg", "raft")
+    sample, converted, losses = "one sample of 17 frames of 640x320", ("wan-convert",), ("lpips-vgg", "raft")
     return [
         Step("bicubic", small, try_model),
-        Step("oasis-small-v3", small, try_model, after="bicubic"),
+        Step("oasis-small-v3", small, try_model, after=("bicubic",)),
         model("2xNomosUni_span_multijpg"),
         model("realesr-general-x4v3"),
         metric("ewarp", "raft"),
@@ -147,11 +148,11 @@ def published_steps(machine: Machine) -> list[Step]:
         metric("dover", "dover"),
         metric("lpips", "lpips-alex"),
         model("flashvsr-plus-turbo", needs(7, 12, 5)),
-        Step("picture", Needs(0, 0, 1, 0, 0), draw_models, after="bicubic"),
+        Step("picture", Needs(0, 0, 1, 0, 0), draw_models, after=("bicubic",)),
         Step("wan-convert", Needs(0, 0, 6, 6.5, 0), convert_wan, downloads=("wan2.1-t2v-1.3b", "wan2.1-umt5")),
-        Step("wan-start", needs(6, 11, 5), check_start, "17 frames of 384x256", "wan-convert", hours=hours),
-        Step("wan-route", needs(6, 11, 5), route, "8 sample clips", "wan-convert", hours=hours),
-        Step("wan-train", needs(22, 35, 29), rehearse_stage1, sample, "wan-convert", losses, hours),
+        Step("wan-start", needs(6, 11, 5), check_start, "17 frames of 384x256", converted, hours=hours),
+        Step("wan-route", needs(6, 11, 5), route, "8 sample clips", converted, hours=hours),
+        Step("wan-train", needs(22, 35, 29), rehearse_stage1, sample, converted, losses, hours),
         Step("wan-train", needs(15.2, 29, 6), partial(rehearse_stage1, options="--set lora.rank=32"), "LoRA, " + sample,
-             "wan-convert", losses, hours),
+             converted, losses, hours),
     ]

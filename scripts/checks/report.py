@@ -8,6 +8,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
+from .summary import summarise
+
 MAX_NOTES = 12  # of each step; steps.json has them all
 MOCKED = "MOCKED: no GPU ran this, and no time is a GPU measurement"
 
@@ -42,6 +44,8 @@ def format_table(runs: dict[str, Any], outcomes: list[Outcome]) -> str:
 
 def format_report(machine: str, runs: dict[str, Any], outcomes: list[Outcome]) -> str:
     lines = ["----- OASIS gpu_check -----", machine]
+    if MOCKED not in machine:
+        lines += summarise(runs, {step.name: step.size for step in outcomes})
     for status in ("passed", "failed", "timed out", "unfinished"):
         names = " ".join(step.name for step in outcomes if step.status == status)
         if names or status in ("passed", "failed"):

@@ -3,16 +3,22 @@
 import json
 import os
 import re
-import shutil
 from collections.abc import Callable
+from functools import partial
+from typing import Any
 
+from . import recipe
+from .inputs import CLIP_FRAMES, MODELS, write_inputs, write_nano, write_wan
 from .machine import AMPERE, TURING, Machine
 from .plan import Needs, Step
 from .runner import Runner, StepFailed
+from .tools import ALL_PEERS, DIFFUSERS, MEDIA, OWN_VRAM, PACKAGE, SANITIZER, TORCH, TORCHVISION
 
 Action = Callable[[Runner], None]
 
-MEDIA, SANITIZER, DIFFUSERS = "programs with FFmpeg, which --pack omits", "compute-sanitizer", "diffusers in python3"
+PEERS = {"compile-diffusers", "compile-flex", "diffusers", "flex", "pytorch-step", "peers-agree"}
+GENERATED = ("random-weights", "inputs")
+FLASHVSR = "model --model flashvsr-plus-turbo --random "
 GOLDEN_BF16 = "wan_dit.*:wan_vae.*:taehv.*"
 GOLDEN_FP32 = GOLDEN_BF16 + ":routed_attention.*:one_step.*:projector.*:lpips.*:raft.*:warp.*"
 
@@ -38,11 +44,25 @@ def sanitized(tool: str, program: str, pattern: str = "*") -> Action:
     return tests(program, pattern, f"{SANITIZER} --tool {tool} --error-exitcode 9 --kernel-name kns=oasis {options}", **variables)
 
 
-def value_cases(selection: str) -> Action:
+def golden(pattern: str, precision: str, device: str) -> Action:
+    return tests("oasis_golden_test", pattern, OASIS_GOLDEN_DIR=os.path.abspath("tests/golden"), OASIS_GOLDEN_DEVICE=device,
+                 OASIS_GOLDEN_PRECISION=precision)
+
+
+def value_cases(selection: str, jobs: int = 2) -> Action:
     def action(run: Runner) -> None:
-        # Each job holds a CUDA context and its libraries, so their number bounds the step's memory.
-        run.call(f"{{python}} tests/mock_cuda/values/compare.py --real --jobs 2 --build {{bin}}/.. --keep {{out}}/{{name}} {selection}")
+        run.call(f"{{python}} tests/mock_cuda/values/compare.py --real --jobs {jobs} --build {{bin}}/.. --keep {{out}}/{{name}} {selection}")
     return action
+
+
+def python_package(run: Runner) -> None:
+    build = run.bin.parent
+    # The test of the pinned allocator needs the mock.
+    run.call("{python} -B -m pytest -q -p no:cacheprovider --tb=short -k 'not pinned_allocator' tests/python/on_cuda.py",
+             PYTHONPATH=os.pathsep.join(filter(None, [str(build / "python"), os.environ.get("PYTHONPATH")])),
+             PATH=f"{run.bin}{os.pathsep}{os.environ['PATH']}", OASIS_TEST_BUILD=str(build), OASIS_CLIP_CACHE_DIR=str(run.folder),
+             PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", NVIDIA_TF32_OVERRIDE="0")
+    run.notes = [run.find(r"\d+ passed.*")[0]]
 
 
 def bench(arguments: str) -> Action:
@@ -51,90 +71,146 @@ def bench(arguments: str) -> Action:
     return action
 
 
-def write_random_weights(run: Runner) -> None:
-    """Writes a model with global heads, and shares its DiT with a routed model and with one that has a light decoder."""
-    run.call("{bin}/oasis-convert init --size wan-1.3b --precision bf16 {work}/global")
-    run.call("{python} tests/mock_cuda/add_prompt {work}/global")
-    shutil.copytree(run.work / "global", run.work / "routed", copy_function=os.symlink)
-    layers = []
-    for layer in range(30):  # as oasis-bench --routed 40/20/40 spreads the 12 heads of each layer
-        dense, unwindowed = ((layer + 1) * 12 * percent // 100 - layer * 12 * percent // 100 for percent in (40, 60))
-        layers.append(["global"] * dense + ["intra"] * (unwindowed - dense) + ["window"] * (12 - unwindowed))
-    (run.work / "routed/head_map.yaml").write_text(f"format: 1\nwindow: [3, 5, 5]\nlayers: {layers}\n")
-    run.call("{bin}/oasis-convert student --model {work}/routed --kind taehv --widths 256,128,64,64 {work}/light")
-
-
 def wan(name: str, needs: Needs, size: str, model: str) -> Step:
     """A benchmark of the 1.3B model. `size` is that of the output, as in "33 frames of 1280x720"."""
     frames, width, height = map(int, re.findall(r"\d+", size))
-    action = bench(f"model --frames {frames} --width {width // 4} --height {height // 4} --model {{work}}/{model}")
-    return Step(name, needs, action, size, after="random-weights")
+    action = bench(f"model --frames {frames} --width {width // 4} --height {height // 4} --model {MODELS}/{model}")
+    return Step(name, needs, action, size, after=("random-weights",))
 
 
-def time_diffusers(grid: str, precision: str) -> Action:
+def peer(arguments: str, cache: str = "") -> Action:
+    """Runs scripts/compare. A step that runs beside others only fills the compilers' caches, so its times are not kept.
+
+    All peers share Triton's compiled kernels. Steps with the same `cache` also share Inductor's graphs and tuning results.
+    """
     def action(run: Runner) -> None:
-        run.call(f"{{python}} scripts/compare diffusers --grid {grid} --precision {precision} "
-                 "--device {device} --json {out}/diffusers.json")
+        command = "{python} scripts/compare " + arguments
+        variables = {"TRITON_CACHE_DIR": str(run.work / "triton"), "TORCHINDUCTOR_CACHE_DIR": str(run.work / "inductor" / (cache or run.name))}
+        if run.cores:
+            run.call(command + " --device {device} --threads {cores}", TORCHINDUCTOR_COMPILE_THREADS=str(run.cores), **variables)
+        else:
+            run.notes.append(run.call_for_json(command, **variables)["settings"])
     return action
 
 
-def default_steps(machine: Machine, peers: bool) -> list[Step]:
-    def golden(pattern: str, precision: str) -> Action:
-        return tests("oasis_golden_test", pattern, OASIS_GOLDEN_DIR=os.path.abspath("tests/golden"),
-                     OASIS_GOLDEN_DEVICE="cuda" if machine.gpus else "cpu", OASIS_GOLDEN_PRECISION=precision)
+def peers_agree(run: Runner) -> None:
+    run.call("{python} scripts/compare agreement --bin {bin} --threads {cores}")
+    run.notes.append(run.find(r"relative errors: .*")[0])
 
+
+def steps_on_gpu(machine: Machine) -> list[Step]:
     # Needs are: compute capability, then GB of VRAM, RAM and disk, then GPUs. VRAM is the peak under the mock, with a
     # margin for cuDNN. Turing computes in fp32, where one pass at the paper's size would take minutes.
     precision, factor = ("bf16", 1) if machine.capability >= AMPERE else ("fp32", 2)
-    small, on_cpu = Needs(TURING, 2, 3, 0, 1), Needs(0, 0, 3, 0, 0)
+    small = Needs(TURING, 2, 3, 0, 1)
     paper, paper_needs = "33 frames of 1280x720", Needs(AMPERE, 16, 5, 0, 1)
     clip, clip_needs = "17 frames of 640x320", Needs(TURING, 6.5 * factor, 5, 0, 1)
-    flashvsr = "model --model flashvsr-plus-turbo --random "
-    on_gpu = [
-        Step("self-check", small, tests("gpu_test", "SelfCheckOnGpu.*")),
-        Step("programs", Needs(TURING, 3, 5, 0.2, 1, MEDIA), value_cases("sample-*")),
-        Step("nccl", Needs(TURING, 2, 5, 0.2, 2, MEDIA), value_cases("train*-two-gpus")),
-        Step("golden-fp32", small, golden(GOLDEN_FP32, "fp32")),
-        Step("golden-bf16", Needs(AMPERE, 2, 3, 0, 1), golden(GOLDEN_BF16, "bf16")),
-        Step("kernels", small, tests("gpu_test", "-SelfCheckOnGpu.*:*LargeGrids*")),
-        Step("large-grids", Needs(AMPERE, 3, 3, 0, 1), tests("gpu_test", "*LargeGrids*")),
-        Step("instructions", Needs(AMPERE, 2, 3, 0, 1), tests("kernels_device_test")),
-        Step("values", Needs(TURING, 5, 7, 3, 1, MEDIA), value_cases("--without sample-* --without train*-two-gpus")),
-        Step("random-weights", Needs(TURING, clip_needs.vram, 5, 6.2, 1), write_random_weights),
+    batch = f"8 samples of {clip}"
+
+    def values(jobs: int) -> Step:  # Each job holds a CUDA context and its libraries.
+        return Step("values", Needs(TURING, 2.5 * jobs, 3.5 * jobs, 3, 1, MEDIA),
+                    value_cases("--without sample-* --without train*-two-gpus", jobs), cores=jobs)
+
+    def diffusers(name: str, **fields: Any) -> list[Step]:
+        return [Step(name, needs, peer(f"diffusers --grid {grid} --precision {precision}", "diffusers"), size, **fields)
+                for needs, grid, size in ((Needs(AMPERE, 22, 8, 0, 1, DIFFUSERS), "9 45 80", paper),
+                                          (Needs(TURING, 12, 8, 0, 1, DIFFUSERS), "5 20 40", clip))]
+
+    flex, flex_needs = peer("flex --precision bf16"), Needs(AMPERE, 5, 8, 0, 1, TORCH)
+    # The trainer would plan for all free VRAM, so beside other steps it gets the plan of a 24 GB GPU.
+    frugal, frugal_needs = "--set train.recompute=all --set train.offload=on --set data.ahead=4", Needs(AMPERE, 22, 32, 0, 1)
+    return [
+        Step("self-check", small, tests("gpu_test", "SelfCheckOnGpu.*"), cores=2),
+        Step("programs", Needs(TURING, 3, 5, 0.2, 1, MEDIA), value_cases("sample-*"), cores=2),
+        Step("nccl", Needs(TURING, 2, 5, 0.2, 2, MEDIA), value_cases("train*-two-gpus"), cores=2),
+        Step("golden-fp32", small, golden(GOLDEN_FP32, "fp32", "cuda"), cores=2),
+        Step("golden-bf16", Needs(AMPERE, 2, 3, 0, 1), golden(GOLDEN_BF16, "bf16", "cuda"), cores=2),
+        Step("kernels", small, tests("gpu_test", "-SelfCheckOnGpu.*:*LargeGrids*"), cores=2),
+        Step("large-grids", Needs(AMPERE, 3, 3, 0, 1), tests("gpu_test", "*LargeGrids*"), cores=2),
+        Step("instructions", Needs(AMPERE, 2, 3, 0, 1), tests("kernels_device_test"), cores=1),
+        Step("random-weights", Needs(TURING, clip_needs.vram, 5, 6.2, 1), write_wan, cores=2),
+        Step("inputs", Needs(0, 0, 2, 0.5, 0, MEDIA), partial(write_inputs, width=1280, height=720), cores=1),
+
         wan("routed", paper_needs, paper, "routed --repeat 3 --profile"),
         wan("routed", clip_needs, clip, "routed --repeat 3 --profile"),
-        wan("routed-direct", paper_needs, paper, "routed --repeat 2 --decoder-conv direct"),
-        wan("routed-direct", Needs(AMPERE, 6.5, 5, 0, 1), clip, "routed --repeat 2 --decoder-conv direct"),
-        Step("convolutions", Needs(AMPERE, 11, 3, 0, 1), bench("convolutions --width 1280 --height 720"), "1280x720"),
-        Step("convolutions", Needs(TURING, 3.5 * factor, 3, 0, 1), bench("convolutions --width 640 --height 320"), "640x320"),
-        wan("global", paper_needs, paper, "global --repeat 2"),
-        wan("global", clip_needs, clip, "global --repeat 2"),
         wan("light", paper_needs, paper, "light --repeat 2"),
         wan("light", clip_needs, clip, "light --repeat 2"),
-        Step("flashvsr", Needs(AMPERE, 11, 5, 4, 1), bench(flashvsr + "--width 352 --height 192 --repeat 2"), "1408x768"),
-        Step("flashvsr", Needs(TURING, 6.5 * factor, 1 + 4 * factor, 4 * factor, 1), bench(flashvsr + "--width 128 --height 96 --repeat 2"), "512x384"),
-        wan("routed-1080p", Needs(AMPERE, 24, 5, 0, 1), "33 frames of 1920x1088", "routed --repeat 1"),
+        Step("upscale", paper_needs, partial(recipe.upscale, model="routed"), f"{CLIP_FRAMES} frames of 1280x720", GENERATED),
+        Step("attention", Needs(AMPERE, 5, 3, 0, 1), bench("attention --repeat 3 --backward"), paper),
         Step("attention", Needs(TURING, 3, 3, 0, 1), bench("attention --repeat 3"), paper),
-        Step("train-step", Needs(AMPERE, 22, 29, 0, 1), bench("train-step --model {work}/global --repeat 2"), clip, "random-weights"),
+        Step("kernel-times", Needs(TURING, 6, 3, 0, 1), bench("kernels")),
+        Step("stage1", Needs(AMPERE, 22, 32, 41, 1), partial(recipe.stage1, options="--set data.ahead=16"), batch, GENERATED),
+
+        *diffusers("compile-diffusers", cores=3),
+        Step("compile-flex", flex_needs, flex, paper, cores=3),
+        Step("resume", frugal_needs, partial(recipe.resume, options=frugal), after=("stage1",), cores=2),
+        *(values(jobs) for jobs in (8, 4, 2) if jobs <= max(2, machine.cores / 2)),
+        Step("stage2", frugal_needs, partial(recipe.stage2, options=frugal), after=("resume",), cores=2),
+        Step("route", Needs(AMPERE, 6, 5, 0, 1), recipe.route, after=("resume",), cores=2),
+        Step("score", Needs(AMPERE, 8, 5, 0, 1), recipe.score, after=("resume",), cores=2),
+        Step("python", Needs(TURING, 3, 6, 0, 1, PACKAGE), python_package, cores=2),
+        Step("same-bits", Needs(TURING, 2, 3, 0, 1, MEDIA), recipe.same_bits, cores=2),
+
+        *diffusers("diffusers"),
+        Step("flex", flex_needs, flex, paper),
+        Step("pytorch-step", Needs(AMPERE, 78, 8, 0, 1, TORCHVISION), peer("pytorch-step --precision bf16"), batch),
+        Step("upscale-8gb", Needs(AMPERE, 8.6, 5, 0, 1, OWN_VRAM), recipe.upscale_in_8_gb, paper, GENERATED),
+        Step("train-24gb", Needs(AMPERE, 24.6, 32, 0, 1, OWN_VRAM), recipe.train_in_24_gb, clip, GENERATED),
+        wan("routed-direct", paper_needs, paper, "routed --repeat 2 --decoder-conv direct"),
+        wan("routed-direct", Needs(AMPERE, 6.5, 5, 0, 1), clip, "routed --repeat 2 --decoder-conv direct"),
+        wan("global", paper_needs, paper, "global --repeat 2"),
+        wan("global", clip_needs, clip, "global --repeat 2"),
+        Step("train-step", Needs(AMPERE, 22, 29, 0, 1), bench(f"train-step --model {MODELS}/global --repeat 2"), clip, ("random-weights",)),
         Step("train-step", Needs(TURING, 5 * factor, 6, 1, 1),
              bench("train-step --model wan-1.3b --random --layers 2 --frames 9 --width 256 --height 256 --repeat 2"),
              "2 of 30 blocks, 9 frames of 256x256"),
-        Step("diffusers", Needs(AMPERE, 22, 6, 0, 1, DIFFUSERS), time_diffusers("9 45 80", precision), paper),
-        Step("diffusers", Needs(TURING, 12, 6, 0, 1, DIFFUSERS), time_diffusers("5 20 40", precision), clip),
-        Step("memcheck-self-check", Needs(TURING, 3, 6, 0, 1, SANITIZER), sanitized("memcheck", "gpu_test", "SelfCheckOnGpu.*")),
-        Step("racecheck-self-check", Needs(TURING, 3, 6, 0, 1, SANITIZER), sanitized("racecheck", "gpu_test", "SelfCheckOnGpu.*")),
-        Step("memcheck", Needs(AMPERE, 3, 6, 0, 1, SANITIZER), sanitized("memcheck", "kernels_device_test")),
-        Step("racecheck", Needs(AMPERE, 3, 6, 0, 1, SANITIZER), sanitized("racecheck", "kernels_device_test")),
+        Step("convolutions", Needs(AMPERE, 11, 3, 0, 1), bench("convolutions --width 1280 --height 720"), "1280x720"),
+        Step("convolutions", Needs(TURING, 3.5 * factor, 3, 0, 1), bench("convolutions --width 640 --height 320"), "640x320"),
+        Step("flashvsr", Needs(AMPERE, 11, 5, 4, 1), bench(FLASHVSR + "--width 352 --height 192 --repeat 2"), "1408x768"),
+        Step("flashvsr", Needs(TURING, 6.5 * factor, 1 + 4 * factor, 4 * factor, 1),
+             bench(FLASHVSR + "--width 128 --height 96 --repeat 2"), "512x384"),
+        wan("routed-1080p", Needs(AMPERE, 24, 5, 0, 1), "33 frames of 1920x1088", "routed --repeat 1"),
+
+        *(Step(f"{tool}-self-check", Needs(TURING, 3, 6, 0, 1, SANITIZER), sanitized(tool, "gpu_test", "SelfCheckOnGpu.*"), cores=2)
+          for tool in ("memcheck", "racecheck")),
+        *(Step(tool, Needs(AMPERE, 3, 6, 0, 1, SANITIZER), sanitized(tool, "kernels_device_test"), cores=2)
+          for tool in ("memcheck", "racecheck")),
     ]
-    nano = "--model nano --random --frames 5 --repeat 1"
-    without_gpu = [
-        Step("golden-fp32", on_cpu, golden(GOLDEN_FP32, "fp32")),
-        Step("golden-bf16", on_cpu, golden(GOLDEN_BF16, "bf16")),
-        Step("model", on_cpu, bench(f"model {nano} --width 64 --height 64 --profile"), "nano, 5 frames of 256x256"),
-        Step("flashvsr", Needs(0, 0, 4, 2, 0), bench(flashvsr + "--layers 1 --width 32 --height 32 --repeat 1"), "1 block, 128x128"),
-        Step("convolutions", on_cpu, bench("convolutions --width 128 --height 64 --repeat 1"), "128x64"),
-        Step("attention", on_cpu, bench("attention --grid 3 9 16 --repeat 1"), "9 frames of 256x144"),
-        Step("train-step", on_cpu, bench(f"train-step {nano} --width 128 --height 128 --batch 1"), "nano, 5 frames of 128x128"),
-        Step("diffusers", Needs(0, 0, 8, 0, 0, DIFFUSERS), time_diffusers("1 4 4", "fp32"), "1 frame of 64x64"),
+
+
+def steps_on_cpu() -> list[Step]:
+    small, with_media = Needs(0, 0, 3, 0, 0), Needs(0, 0, 3, 0.5, 0, MEDIA)
+    nano, grid = "--model nano --random --frames 5 --repeat 1", "9 frames of 256x144"
+    tiny = "--set data.width=64 --set data.height=64 --set data.frames=5 --set batch.global=1 --set data.ahead=2"
+    return [
+        Step("golden-fp32", small, golden(GOLDEN_FP32, "fp32", "cpu"), cores=2),
+        Step("golden-bf16", small, golden(GOLDEN_BF16, "bf16", "cpu"), cores=2),
+        Step("random-weights", small, write_nano, cores=1),
+        Step("inputs", with_media, partial(write_inputs, width=128, height=128), cores=1),
+
+        Step("model", small, bench(f"model {nano} --width 64 --height 64 --profile"), "nano, 5 frames of 256x256"),
+        Step("upscale", small, partial(recipe.upscale, model="global"), f"nano, {CLIP_FRAMES} frames of 128x128", GENERATED),
+        Step("attention", small, bench("attention --grid 3 9 16 --repeat 1"), grid),
+        Step("kernel-times", small, bench("kernels --repeat 1")),
+        Step("stage1", small, partial(recipe.stage1, options=tiny), "nano, 5 frames of 64x64", GENERATED),
+
+        Step("peers-agree", Needs(0, 0, 4, 0.5, 0, ALL_PEERS), peers_agree, cores=2),
+        Step("resume", small, partial(recipe.resume, options=tiny), after=("stage1",), cores=2),
+        Step("stage2", small, partial(recipe.stage2, options=tiny), after=("resume",), cores=2),
+        Step("route", small, recipe.route, after=("resume",), cores=2),
+        Step("score", small, partial(recipe.score, options="--frames 0:2"), after=("resume",), cores=2),
+        Step("same-bits", with_media, recipe.same_bits, cores=2),
+
+        Step("diffusers", Needs(0, 0, 3, 0, 0, DIFFUSERS), peer("diffusers --grid 2 4 4 --layers 1 --precision fp32"),
+             "1 block, 5 frames of 64x64"),
+        Step("flex", Needs(0, 0, 3, 0, 0, TORCH), peer("flex --grid 3 9 16 --block 16 --bin {bin}"), grid),
+        Step("pytorch-step", Needs(0, 0, 7, 0, 0, TORCHVISION), peer("pytorch-step --grid 2 8 8 --layers 1 --batch 1 --precision fp32"),
+             "1 block, 5 frames of 128x128"),
+        Step("flashvsr", Needs(0, 0, 4, 2, 0), bench(FLASHVSR + "--layers 1 --width 32 --height 32 --repeat 1"), "1 block, 128x128"),
+        Step("convolutions", small, bench("convolutions --width 128 --height 64 --repeat 1"), "128x64"),
+        Step("train-step", small, bench(f"train-step {nano} --width 128 --height 128 --batch 1"), "nano, 5 frames of 128x128"),
     ]
-    return [step for step in (on_gpu if machine.gpus else without_gpu) if peers or step.name != "diffusers"]
+
+
+def default_steps(machine: Machine, peers: bool) -> list[Step]:
+    return [step for step in (steps_on_gpu(machine) if machine.gpus else steps_on_cpu()) if peers or step.name not in PEERS]

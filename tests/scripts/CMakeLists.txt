@@ -1,6 +1,6 @@
 # The decisions of scripts/, on an imitated machine (machine.py).
 find_program(OASIS_PYTHON python3 REQUIRED)
-foreach(subject setup dependencies build_jobs upscale suites tidy launcher_settings gpu_check value_cases limit_spills source_commit compare reproduce_data)
+foreach(subject setup dependencies build_jobs upscale suites tidy launcher_settings gpu_check gpu_check_parts value_cases limit_spills source_commit compare reproduce_data)
   add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300)
@@ -17,7 +17,7 @@ if(OASIS_WITH_MEDIA)
 endif()
 
 if(OASIS_WITH_MEDIA)
-  foreach(subject ablate advice compare_models finetune four_numbers gpu_check_published mini_recipe picture reproduce reproduce_again round_trip start_model) # these run the real programs, or ffmpeg
+  foreach(subject ablate advice compare_models finetune four_numbers gpu_check_published gpu_check_recipe mini_recipe picture reproduce reproduce_again round_trip start_model) # these run the real programs, or ffmpeg
     add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 900 COST 3

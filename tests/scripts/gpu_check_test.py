@@ -16,12 +16,13 @@ from machine import REPOSITORY, MachineTest
 
 sys.path.insert(1, str(REPOSITORY / "scripts"))
 from checks.check import run_step  # noqa: E402
-from checks.machine import HUB, MODELS, Disk, Gpu, Machine, available_ram, download_folders, find_other_disks  # noqa: E402
+from checks.machine import HUB, MODELS, Disk, Gpu, Machine, available_cores, available_ram, download_folders, find_other_disks  # noqa: E402
 from checks.plan import Needs, Step, decide  # noqa: E402
 from checks.published import DOWNLOADS, FROM_HUB, describe_downloads, published_steps, require_finite, try_metric  # noqa: E402
 from checks.report import Outcome, save  # noqa: E402
 from checks.runner import Runner, StepFailed  # noqa: E402
-from checks.steps import MEDIA, SANITIZER, default_steps  # noqa: E402
+from checks.steps import default_steps  # noqa: E402
+from checks.tools import MEDIA, MODULES, OWN_VRAM, SANITIZER  # noqa: E402
 
 PROGRAM = """#!/bin/bash
 eval "${BEFORE:-}"
@@ -32,10 +33,13 @@ case $0 in
   *-convert) mkdir "$last" ;;
 esac
 """
+# The README's commands need the real programs: see gpu_check_recipe_test.py.
+STAND_IN_STEPS = ("self-check programs golden-fp32 kernels values routed attention kernel-times train-step "
+                  "memcheck-self-check racecheck-self-check memcheck racecheck")
 
 
 def machine(capability: float, vram: float | None, ram: float, disk: float = 100, count: int = 1) -> Machine:
-    return Machine((Gpu("0", "GPU", capability, vram),) * count, ram, disk, frozenset({MEDIA, SANITIZER}))
+    return Machine((Gpu("0", "GPU", capability, vram),) * count, ram, disk, frozenset({MEDIA, SANITIZER, OWN_VRAM, *MODULES}))
 
 
 def plan(host: Machine, published: bool = False) -> dict[str, str]:
@@ -56,6 +60,10 @@ class Plans(unittest.TestCase):
         steps = plan(machine(8.0, 80, 60, count=2))
         self.assertEqual([text for text in steps.values() if "needs" in text], [])
         self.assertEqual((steps["routed"], steps["train-step"]), ("33 frames of 1280x720", "17 frames of 640x320"))
+
+    def test_a_rented_h100_with_60_gb_of_disk_runs_every_peer_and_step_for_one_gpu(self) -> None:
+        host = replace(machine(9.0, 84, 120, disk=59), cores=16)
+        self.assertEqual([each.step.name for each in decide(default_steps(host, peers=True), host, {}) if each.obstacle], ["nccl"])
 
     def test_stage_1_takes_lora_only_if_nothing_else_fits(self) -> None:
         for vram, ram, start in [(24, 60, "one sample"), (24, 20, "LoRA"), (16, 60, "LoRA"), (12, 60, "needs"), (24, 5, "needs"),
@@ -104,16 +112,20 @@ class Plans(unittest.TestCase):
             self.assertAlmostEqual(sum(map(int, re.findall(r"size: (\d+)", entry))) / 1e9, gigabytes, delta=1e-3, msg=name)
             self.assertEqual("from: https://huggingface.co/" in entry, name in FROM_HUB, name)
         sizes = [sum(DOWNLOADS[name] for name in step.downloads) for step in published_steps(machine(8.0, 80, 60))
-                 if step.downloads and step.after != "wan-convert"]
+                 if step.downloads and "wan-convert" not in step.after]
         self.assertEqual(sizes, sorted(sizes))
 
-    def test_the_limit_of_a_job_caps_the_ram(self) -> None:
+    def test_the_limits_of_a_job_cap_the_ram_and_the_cores(self) -> None:
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for path, text in {"proc/meminfo": "MemAvailable: 64000000 kB", "proc/self/cgroup": "0::/job/step",
-                           "sys/fs/cgroup/job/step/memory.max": "max", "sys/fs/cgroup/job/memory.max": "8000000000"}.items():
+                           "sys/fs/cgroup/job/step/memory.max": "max", "sys/fs/cgroup/job/memory.max": "8000000000",
+                           "sys/fs/cgroup/job/step/cpu.max": "max 100000", "sys/fs/cgroup/job/cpu.max": "400000 100000"}.items():
             (root / path).parent.mkdir(parents=True, exist_ok=True)
             (root / path).write_text(text)
         self.assertEqual(available_ram(root), 8)
+        for affinity, cores in (64, 4), (3, 3):
+            with mock.patch("os.sched_getaffinity", return_value=range(affinity)):
+                self.assertEqual(available_cores(root), cores)
 
 
 class Verdicts(unittest.TestCase):
@@ -153,10 +165,11 @@ class Script(MachineTest):
         self.write("../bin/compute-sanitizer", '#!/bin/bash\nexec "${@: -3}"')
         for name in ("oasis-bench", "oasis-convert", "gpu_test", "kernels_device_test", "oasis_golden_test"):
             self.write(f"gpu-pack/bin/{name}", PROGRAM)
+        (self.root / "bin/sleep").symlink_to(str(shutil.which("sleep")))
         self.write("tests/mock_cuda/add_prompt", "")
         self.write("tests/mock_cuda/values/compare.py", "")
         with (self.checkout / "scripts/checks/machine.py").open("a") as module:  # The real machine's sizes play no part.
-            module.write("available_ram = free_disk = lambda *_: 100\n")
+            module.write("available_ram = free_disk = lambda *_: 100\navailable_cores = lambda: 2\n")
 
     def write(self, path: str, text: str) -> None:
         file = self.checkout / path
@@ -167,8 +180,8 @@ class Script(MachineTest):
     def result(self, name: str) -> str:
         return (self.checkout / "gpu-results" / name).read_text()
 
-    def check(self, status: int, **variables: str) -> str:
-        self.script("gpu_check", status, OASIS_BIN_DIR="gpu-pack/bin", **variables)
+    def check(self, status: int, words: str = STAND_IN_STEPS, **variables: str) -> str:
+        self.script(f"gpu_check {words}", status, OASIS_BIN_DIR="gpu-pack/bin", **variables)
         return self.result("report.txt")
 
     def test_without_a_usable_gpu_it_stops_before_any_download(self) -> None:
@@ -209,6 +222,7 @@ class Script(MachineTest):
         self.assertIn("commit abc", results["machine"])
         self.assertEqual(results["routed"]["stages"][0]["median_seconds"], 2)
         self.assertIn("| routed | decode | 2 |", self.result("results.md"))
+        self.assertIn("GB of disk\n\n| work | size | OASIS | peer |", self.result("report.txt"))
 
     def test_steps_json_keeps_its_released_steps_and_fields(self) -> None:
         released = json.loads((REPOSITORY / "tests/compat/b5350ce6/steps.json").read_text())
@@ -224,6 +238,7 @@ class Script(MachineTest):
         report = self.check(0, OASIS_CUSTOM_KERNELS="off", BEFORE='[ -z "$OASIS_CUSTOM_KERNELS" ] || exit 1')
         self.assertIn("MOCKED", report)
         self.assertNotIn("1.3B model", report)
+        self.assertNotIn("| OASIS |", report)
 
     def test_no_step_passes_on_the_cpu_or_with_all_tests_skipped(self) -> None:
         self.write("tests/mock_cuda/values/compare.py", "print('warning: The CPU is used until then.')")
@@ -271,5 +286,30 @@ class Script(MachineTest):
 
     def test_the_finished_steps_survive_a_kill(self) -> None:
         for name, status in [("KILL", -9), ("TERM", 143)]:
-            report = self.check(status, BEFORE=f"[[ $0 != *golden* ]] || kill -{name} $PPID")
+            report = self.check(status, BEFORE=f"[[ $0 != *golden* ]] || {{ kill -{name} $PPID; sleep 1; }}")
             self.assertIn("passed: self-check programs\nfailed: nothing\nunfinished: golden-fp32 ", report)
+
+    def test_a_second_call_runs_only_the_unfinished_steps_unless_a_program_has_changed(self) -> None:
+        def run_again() -> list[str]:
+            self.assertIn("\npassed: self-check random-weights routed\n", self.check(0, steps, BEFORE='echo "ran ${0##*/}" >> "$FAKE_LOG"'))
+            self.assertFalse((self.checkout / "gpu-results/gpu_check.work").exists())
+            return self.calls("ran")
+
+        steps, interrupt = "self-check routed", "[[ $0 != *bench ]] || { kill $PPID; sleep 1000; }"
+        self.check(143, steps, BEFORE=interrupt)
+        self.assertTrue((self.checkout / "gpu-results/gpu_check.work/random-weights/routed").exists())
+        self.assertEqual(run_again(), ["oasis-bench"])
+        self.assertIn("===== self-check", self.result("log.txt"))
+        self.check(143, steps, BEFORE=interrupt)
+        os.utime(self.checkout / "gpu-pack/bin/gpu_test", (0, 0))
+        self.assertEqual(run_again(), ["gpu_test", "oasis-convert", "oasis-convert", "oasis-bench"])
+
+    def test_the_time_limit_stops_a_running_step_and_reports(self) -> None:
+        self.assertIn("\nunfinished: self-check attention\n", self.check(1, "self-check --minutes 0.005 attention", BEFORE="sleep 1000"))
+
+    def test_a_wrong_step_or_time_limit_is_refused(self) -> None:
+        for words, status, message in [("ruted", 2, "no step ruted; with these options, the steps are self-check "), ("flex", 2, "no step flex"),
+                                       ("--minutes 0", 2, "invalid minutes"), ("--minutes", 1, "needs a number"),
+                                       ("--build routed", 1, "omit routed")]:
+            self.assertIn(message, self.script(f"gpu_check {words}", status).stderr)
+            self.assertEqual(self.calls("cmake"), [])
