@@ -5,7 +5,7 @@ import os
 import re
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import Optional
 
 from . import recipe
 from .inputs import CLIP_FRAMES, MODELS, write_inputs, write_nano, write_wan
@@ -78,16 +78,18 @@ def wan(name: str, needs: Needs, size: str, model: str) -> Step:
     return Step(name, needs, action, size, after=("random-weights",))
 
 
-def peer(arguments: str, cache: str = "") -> Action:
+def peer(arguments: str, cache: str = "", vram_fraction: float = 1) -> Action:
     """Runs scripts/compare. A step that runs beside others only fills the compilers' caches, so its times are not kept.
 
     All peers share Triton's compiled kernels. Steps with the same `cache` also share Inductor's graphs and tuning results.
+    Beside other steps, `vram_fraction` keeps cuDNN's autotuner from taking their VRAM for its workspace.
     """
     def action(run: Runner) -> None:
         command = "{python} scripts/compare " + arguments
         variables = {"TRITON_CACHE_DIR": str(run.work / "triton"), "TORCHINDUCTOR_CACHE_DIR": str(run.work / "inductor" / (cache or run.name))}
         if run.cores:
-            run.call(command + " --device {device} --threads {cores}", TORCHINDUCTOR_COMPILE_THREADS=str(run.cores), **variables)
+            run.call(command + " --device {device} --threads {cores}", TORCHINDUCTOR_COMPILE_THREADS=str(run.cores),
+                     PYTORCH_CUDA_ALLOC_CONF=f"per_process_memory_fraction:{min(1, vram_fraction):.3f}", **variables)
         else:
             run.notes.append(run.call_for_json(command, **variables)["settings"])
     return action
@@ -111,8 +113,9 @@ def steps_on_gpu(machine: Machine) -> list[Step]:
         return Step("values", Needs(TURING, 2.5 * jobs, 3.5 * jobs, 3, 1, MEDIA),
                     value_cases("--without sample-* --without train*-two-gpus", jobs), cores=jobs)
 
-    def diffusers(name: str, **fields: Any) -> list[Step]:
-        return [Step(name, needs, peer(f"diffusers --grid {grid} --precision {precision}", "diffusers"), size, **fields)
+    def diffusers(name: str, cores: Optional[int] = None) -> list[Step]:
+        vram = machine.gpus[0].vram or machine.ram
+        return [Step(name, needs, peer(f"diffusers --grid {grid} --precision {precision}", "diffusers", needs.vram / vram), size, cores=cores)
                 for needs, grid, size in ((Needs(AMPERE, 22, 8, 0, 1, DIFFUSERS), "9 45 80", paper),
                                           (Needs(TURING, 12, 8, 0, 1, DIFFUSERS), "5 20 40", clip))]
 
@@ -136,9 +139,9 @@ def steps_on_gpu(machine: Machine) -> list[Step]:
         wan("light", paper_needs, paper, "light --repeat 2"),
         wan("light", clip_needs, clip, "light --repeat 2"),
         Step("upscale", paper_needs, partial(recipe.upscale, model="routed"), f"{CLIP_FRAMES} frames of 1280x720", GENERATED),
-        Step("attention", Needs(AMPERE, 5, 3, 0, 1), bench("attention --repeat 3 --backward"), paper),
+        Step("attention", Needs(AMPERE, 3, 3, 0, 1), bench("attention --repeat 3 --backward"), paper),
         Step("attention", Needs(TURING, 3, 3, 0, 1), bench("attention --repeat 3"), paper),
-        Step("kernel-times", Needs(TURING, 6, 3, 0, 1), bench("kernels")),
+        Step("kernel-times", Needs(TURING, 13, 3, 0, 1), bench("kernels")),
         Step("stage1", Needs(AMPERE, 22, 32, 41, 1), partial(recipe.stage1, options="--set data.ahead=16"), batch, GENERATED),
 
         *diffusers("compile-diffusers", cores=3),

@@ -19,7 +19,7 @@ from peers.tuned_diffusers import tune
 from peers.tuning import torch_dtype
 from peers.wan import latent_statistics
 
-TOLERANCE = 1e-3  # of each relative error; a wrong window or a missing loss term gives ten times that or more
+TOLERANCE = 1e-3  # of each relative error; a window that is too narrow gives 8e-3
 
 
 def random_taehv() -> taehv.Decoder:

@@ -14,6 +14,7 @@ from peers.tuning import torch_dtype
 from peers.wan import PEER, build, latent_statistics, with_channels_last
 
 TIMESTEP, SIGMA, TEXT_LENGTH, RATE = 799.0, 0.799, 512, 1e-4
+BYTES_WITHOUT_CHECKPOINTING = 105e9  # of VRAM that a step at the paper's size needs, with a margin for cuDNN
 
 
 def make_projector() -> torch.nn.Conv3d:
@@ -72,12 +73,19 @@ def time_step(options: argparse.Namespace) -> None:
     from peers.frame_losses import FrameLosses  # not every user of this module needs torchvision
 
     dtype, (latents, rows, columns) = torch_dtype(options), options.grid or (5, 20, 40)
+    on_gpu, settings = options.device != "cpu", f"{PEER}, eager, channels last"
+    checkpoints = on_gpu and torch.cuda.mem_get_info(options.device)[0] < BYTES_WITHOUT_CHECKPOINTING
     with torch.device(options.device):
         dit = diffusers.WanTransformer3DModel(num_attention_heads=12, num_layers=options.layers or 30, ffn_dim=8960)
         vae = build(diffusers.AutoencoderKLWan, dtype).requires_grad_(False)
         step = TrainingStep(dit, make_projector(), vae, torch.randn(1, TEXT_LENGTH, 4096), FrameLosses(dtype))
         lq, hq = (torch.rand(1, 3, 4 * latents - 3, scale * rows, scale * columns) * 2 - 1 for scale in (4, 16))
     with_channels_last(vae)
-    torch.backends.cudnn.benchmark = True
+    if on_gpu:
+        torch.backends.cudnn.benchmark = True
+        settings += ", with cuDNN's autotuner and fused AdamW"
+    if checkpoints:
+        dit.enable_gradient_checkpointing()
+        settings += ", and gradient checkpointing of the DiT"
     row = timed_row("step", lambda: step([(lq, hq)] * options.batch), options.device, rounds=1)
-    write_report(options, f"{PEER}, eager, channels last" + ", with cuDNN's autotuner and fused AdamW" * hq.is_cuda, stages=[row])
+    write_report(options, settings, stages=[row])
