@@ -4,6 +4,7 @@ import json
 import os
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Optional
 
@@ -132,7 +133,7 @@ def steps_on_gpu(machine: Machine) -> list[Step]:
         Step("large-grids", Needs(AMPERE, 3, 3, 0, 1), tests("gpu_test", "*LargeGrids*"), cores=2),
         Step("instructions", Needs(AMPERE, 2, 3, 0, 1), tests("kernels_device_test"), cores=1),
         Step("random-weights", Needs(TURING, clip_needs.vram, 5, 6.2, 1), write_wan, cores=2),
-        Step("inputs", Needs(0, 0, 2, 0.5, 0, MEDIA), partial(write_inputs, width=1280, height=720), cores=1),
+        Step("inputs", Needs(AMPERE, 0, 2, 0.5, 1, MEDIA), partial(write_inputs, width=1280, height=720), cores=1),
 
         wan("routed", paper_needs, paper, "routed --repeat 3 --profile"),
         wan("routed", clip_needs, clip, "routed --repeat 3 --profile"),
@@ -142,12 +143,12 @@ def steps_on_gpu(machine: Machine) -> list[Step]:
         Step("attention", Needs(AMPERE, 3, 3, 0, 1), bench("attention --repeat 3 --backward"), paper),
         Step("attention", Needs(TURING, 3, 3, 0, 1), bench("attention --repeat 3"), paper),
         Step("kernel-times", Needs(TURING, 13, 3, 0, 1), bench("kernels")),
-        Step("stage1", Needs(AMPERE, 22, 32, 41, 1), partial(recipe.stage1, options="--set data.ahead=16"), batch, GENERATED),
+        Step("stage1", Needs(AMPERE, 22, 32, 21, 1), partial(recipe.stage1, options="--set data.ahead=16"), batch, GENERATED),
 
         *diffusers("compile-diffusers", cores=3),
         Step("compile-flex", flex_needs, flex, paper, cores=3),
-        Step("resume", frugal_needs, partial(recipe.resume, options=frugal), after=("stage1",), cores=2),
         *(values(jobs) for jobs in (8, 4, 2) if jobs <= max(2, machine.cores / 2)),
+        Step("resume", replace(frugal_needs, disk=20), partial(recipe.resume, options=frugal), after=("stage1",), cores=2),
         Step("stage2", frugal_needs, partial(recipe.stage2, options=frugal), after=("resume",), cores=2),
         Step("route", Needs(AMPERE, 6, 5, 0, 1), recipe.route, after=("resume",), cores=2),
         Step("score", Needs(AMPERE, 8, 5, 0, 1), recipe.score, after=("resume",), cores=2),
