@@ -48,6 +48,14 @@ def run_step(step: Step, runner: Runner, outcome: Outcome) -> None:
         outcome.seconds, outcome.notes = round(time.monotonic() - start), runner.notes
 
 
+def wait_for_first(running: list[futures.Future[None]], deadline: float) -> set[futures.Future[None]]:
+    """Waits in short intervals: a signal that reaches another thread is handled only when the main thread wakes up."""
+    while running and time.monotonic() < deadline:
+        if done := futures.wait(running, 0.1, futures.FIRST_COMPLETED).done:
+            return done
+    return set()
+
+
 def run_steps(waiting: list[Step], outcomes: dict[str, Outcome], machine: Machine, minutes: float,
               make_runner: Callable[[Step, threading.Event], Runner], save: Callable[[], object]) -> None:
     """Returns when all steps have ended or `minutes` have passed. No command outlives this call."""
@@ -66,8 +74,7 @@ def run_steps(waiting: list[Step], outcomes: dict[str, Outcome], machine: Machin
                     else:
                         say(f"{step.name}: started")
                         running[pool.submit(run_step, step, make_runner(step, stop), outcome)] = step
-                timeout = min(deadline - time.monotonic(), threading.TIMEOUT_MAX)
-                for ended in futures.wait(running, timeout, futures.FIRST_COMPLETED).done:
+                for ended in wait_for_first(list(running), deadline):
                     ended.result()
                     outcome = outcomes[running.pop(ended).name]
                     say(f"{outcome.name}: {outcome.status} ({outcome.reason or f'{outcome.seconds} s'})")

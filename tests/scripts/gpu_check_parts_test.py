@@ -1,6 +1,7 @@
 """Parts of scripts/gpu_check that need no programs: the order of steps, the report's table, and the limit on free VRAM."""
 
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -64,6 +65,19 @@ class Order(unittest.TestCase):
         outcomes = {each.name: Outcome(each.name, "") for each in steps}
         run_steps(steps, outcomes, HOST, 5, lambda each, stop: Runner(folder, folder, folder, "cpu", each.name, stop=stop), lambda: None)
         self.assertEqual([each.status for each in outcomes.values()], ["passed", "failed", "skipped", "passed"])
+
+    def test_a_signal_that_reaches_the_thread_of_a_step_stops_the_check(self) -> None:
+        def interrupt(run: Runner) -> None:
+            run.stop.wait(0.2)  # The main thread is waiting for the step by then.
+            signal.pthread_kill(threading.get_ident(), signal.SIGUSR1)
+            stopped.append(run.stop.wait(30))
+
+        folder, stopped = Path(self.enterContext(tempfile.TemporaryDirectory())), list[bool]()
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, signal.default_int_handler))
+        with self.assertRaises(KeyboardInterrupt):
+            run_steps([step("a", action=interrupt)], {"a": Outcome("a", "")}, HOST, 5,
+                      lambda each, stop: Runner(folder, folder, folder, "cpu", each.name, stop=stop), lambda: None)
+        self.assertEqual(stopped, [True])
 
     def test_every_step_of_the_table_runs_alone(self) -> None:
         timed = {"routed", "light", "upscale", "attention", "kernel-times", "stage1", "diffusers", "flex", "pytorch-step"}
