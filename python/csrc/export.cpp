@@ -62,7 +62,7 @@ class ExportedParts : public torch::CustomClassHolder {
     model::check_files(parts);
     wide_ = at::TensorOptions(device).dtype(dtype == at::kDouble ? dtype : at::kFloat);
     projector_ = std::make_shared<model::Projector>(about_.projector, about_.vae.z_dim, wide_);
-    const auto file = folder / model::weights_name(parts, "projector");
+    const auto file = model::verified_file(parts, model::weights_name(parts, "projector"));
     checkpoint::load_strictly(model::frozen_parameters(*projector_),
                               checkpoint::load_safetensors(file), file.string());
     const model::LoadOptions options{device, dtype};

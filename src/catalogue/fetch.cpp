@@ -22,6 +22,7 @@
 #include "core/environment.h"
 #include "core/files/clean_up.h"
 #include "core/files/file_hash.h"
+#include "core/files/hash_cache.h"
 #include "core/files/home_path.h"
 #include "core/files/installation.h"
 #include "core/files/rename_path.h"

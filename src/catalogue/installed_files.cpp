@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "catalogue/places.h"
+#include "core/files/hash_cache.h"
 #include "core/files/write_file.h"
 #include "oasis/core/log.h"
 

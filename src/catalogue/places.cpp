@@ -12,15 +12,11 @@ fs::path require_home(fs::path folder) {
       "HOME is not set, so the model cache cannot be located: set OASIS_MODELS_DIR and HOME");
 }
 
-fs::path models_folder() {
-  return require_home(from_environment("OASIS_MODELS_DIR", in_user_cache("oasis/models")));
-}
+fs::path models_folder() { return require_home(installed_models_folder()); }
 
 fs::path downloads_folder() {
   return require_home(from_environment("OASIS_DOWNLOADS_DIR", in_user_cache("oasis/downloads")));
 }
-
-HashCache known_hashes() { return HashCache(models_folder() / ".hashes"); }
 
 fs::path settings_folder() {
   const fs::path config = from_environment("XDG_CONFIG_HOME");

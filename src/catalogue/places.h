@@ -2,8 +2,6 @@
 
 #include <filesystem>
 
-#include "core/files/hash_cache.h"
-
 namespace oasis::catalogue {
 
 /// Where installed entries lie, one folder each: `OASIS_MODELS_DIR`, or else `oasis/models` in
@@ -14,9 +12,6 @@ std::filesystem::path models_folder();
 /// `XDG_CACHE_HOME`. Any file here that has the size and the hash of a catalogue's file is taken
 /// instead of a download.
 std::filesystem::path downloads_folder();
-
-/// Returns the remembered hashes of installed and downloaded files, kept in `models_folder()`.
-HashCache known_hashes();
 
 /// The user's own catalogue and choices: `oasis` in `XDG_CONFIG_HOME` (~/.config).
 std::filesystem::path settings_folder();

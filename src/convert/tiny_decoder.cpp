@@ -40,20 +40,6 @@ void check_latent_space(const model::DecoderConfig& decoder, const std::filesyst
             model.string(), decoder.kind());
 }
 
-/// Throws if a file copied from `source` does not match the hash in the source's model.yaml. `copy`
-/// has freshly computed hashes, which would otherwise make a damaged file look intact.
-void require_intact_copy(const model::ModelFolder& source, const model::ModelFolder& copy) {
-  if (source.checkpoint) return;  // A checkpoint is verified when it is opened.
-  for (const auto& [name, hash] : source.card.files) {
-    const auto copied = copy.card.files.find(name);
-    if (name.starts_with("decoder") || copied == copy.card.files.end()) continue;
-    if (copied->second == hash) continue;
-    throw Error(ExitCode::unreadable_input,
-                fmt::format("{}: its hash differs from the one in model.yaml: restore the file",
-                            (source.path / name).string()));
-  }
-}
-
 }  // namespace
 
 void use_taehv(const std::filesystem::path& model, const std::string& weights,
@@ -72,7 +58,6 @@ void use_taehv(const std::filesystem::path& model, const std::string& weights,
   about.origin = model::ModelOrigin{about.origin.step};
   about.provenance += "; decoder replaced by TAEHV: " + taehv.provenance;
   model::write_model_description(folder.path(), about);
-  require_intact_copy(source, folder.path());
   require_usable_encoder(folder.path());
   folder.finish();
   log::info("{}: {} with the TAEHV decoder {}", out.string(), model.string(), weights);

@@ -16,4 +16,8 @@ std::filesystem::path in_user_cache(const std::string& below) {
   return home.empty() ? home : home / ".cache" / below;
 }
 
+std::filesystem::path installed_models_folder() {
+  return from_environment("OASIS_MODELS_DIR", in_user_cache("oasis/models"));
+}
+
 }  // namespace oasis

@@ -12,4 +12,7 @@ std::string from_environment(const char* name, const std::string& absent = "");
 /// path is empty if neither that variable nor `HOME` is set.
 std::filesystem::path in_user_cache(const std::string& below);
 
+/// Returns `OASIS_MODELS_DIR`, or else `oasis/models` as by `in_user_cache`.
+std::filesystem::path installed_models_folder();
+
 }  // namespace oasis

@@ -10,6 +10,7 @@
 #include "catalogue/install.h"
 #include "catalogue/places.h"
 #include "core/files/file_hash.h"
+#include "core/files/hash_cache.h"
 #include "eval/metric.h"
 #include "oasis/core/log.h"
 
@@ -65,7 +66,7 @@ WeightFolder::Found WeightFolder::find(const WeightFile& file) {
     if (folder.empty() || !std::filesystem::is_regular_file(path, error)) continue;
     auto& hash = hashes_[name];
     const bool is_installed = folder_.empty(), is_new = hash.empty();
-    if (is_new) hash = is_installed ? catalogue::known_hashes().hash(path) : file_hash(path);
+    if (is_new) hash = is_installed ? known_hashes().hash(path) : file_hash(path);
     if (checked_ && is_installed) {
       const std::string damage = catalogue::describe_damage(entry, path);
       if (!damage.empty()) return {{}, damage, true};

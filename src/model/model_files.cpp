@@ -13,9 +13,9 @@
 namespace oasis::model {
 namespace {
 
-/// Returns an empty path for a file that exists only in memory.
+/// Returns an empty path for a file that exists only in memory. Checkpoints verify their own files.
 std::filesystem::path file_on_disk(const ModelFolder& model, const std::string& name) {
-  if (!model.checkpoint) return model.path / name;
+  if (!model.checkpoint) return verified_file(model, name);
   if (has_file(model, name)) return model.checkpoint->unchanged_file(name);
   throw Error(ExitCode::unreadable_input,
               fmt::format("{}: the model of this checkpoint has no {}", model.path.string(), name));
@@ -52,13 +52,14 @@ checkpoint::StateDict read_weights(const ModelFolder& model, const std::string& 
 }
 
 checkpoint::SafetensorsMetadata read_metadata(const ModelFolder& model, const std::string& name) {
-  const std::filesystem::path file = file_on_disk(model, name);
+  // A header is not worth hashing the whole file for.
+  const auto file = model.checkpoint ? file_on_disk(model, name) : model.path / name;
   return file.empty() ? model.checkpoint->metadata(name)
                       : checkpoint::read_safetensors(file).metadata();
 }
 
 DitLora read_adapter(const ModelFolder& model, const std::string& name) {
-  if (!model.checkpoint) return read_lora(model.path / name);
+  if (!model.checkpoint) return read_lora(verified_file(model, name));
   const checkpoint::SafetensorsMetadata metadata = read_metadata(model, name);
   return {.rank = std::stoll(metadata.at("rank")),
           .alpha = std::stod(metadata.at("alpha")),

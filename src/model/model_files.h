@@ -12,7 +12,8 @@
 #include "oasis/nn/named_tensors.h"
 
 // Reads the files of a model by their names, such as "dit_ema.safetensors", whether the model is a
-// folder or a checkpoint. All functions throw `oasis::Error` for a missing or damaged file.
+// folder or a checkpoint. All functions throw `oasis::Error` for a missing or damaged file, and for
+// tensors from a file whose hash differs from that in model.yaml.
 namespace oasis::model {
 
 struct ModelDescription;

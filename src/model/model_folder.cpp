@@ -4,10 +4,13 @@
 
 #include <cstdint>
 #include <fstream>
+#include <optional>
 #include <string_view>
 
 #include "config/description.h"
 #include "core/files/file_hash.h"
+#include "core/files/hash_cache.h"
+#include "core/files/model_writing.h"
 #include "core/files/stand_in.h"
 #include "core/files/write_file.h"
 #include "model/older_cards.h"
@@ -19,11 +22,17 @@ namespace {
 
 using config::ConfigNode;
 
-/// Hashing 16 MiB takes some hundredths of a second.
-constexpr std::uintmax_t cheap_bytes = std::uintmax_t{16} << 20;
-
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
   throw Error(ExitCode::unreadable_input, fmt::format("{}: {}", path.string(), why));
+}
+
+/// Small files are read every time, which is quick and also notices a damaged disk.
+std::string current_hash(const std::filesystem::path& file) {
+  constexpr std::uintmax_t least_cached_bytes = std::uintmax_t{16} << 20;
+  if (std::filesystem::file_size(file) < least_cached_bytes) return file_hash(file);
+  std::optional<ModelWriting> shows_progress;
+  if (!ModelWriting::is_open()) shows_progress.emplace(ModelWriting::Options{});
+  return known_hashes().hash(file);
 }
 
 /// Names of files in the folder itself, hashes as `file_hash` gives them.
@@ -178,12 +187,19 @@ void check_files(const ModelFolder& model) {
       refuse(path, "model.yaml lists this file, but it is missing: copy the whole model folder");
     }
     if (const std::string other = stand_in(path); !other.empty()) refuse(path, other);
-    if (std::filesystem::file_size(path) <= cheap_bytes && file_hash(path) != hash) {
-      refuse(path,
-             "its hash differs from the one in model.yaml: copy the model folder again or, if the "
-             "change is intended, run oasis-convert verify --update on the folder");
-    }
   }
+}
+
+std::filesystem::path verified_file(const ModelFolder& model, const std::string& name) {
+  std::filesystem::path path = model.path / name;
+  const auto listed = model.card.files.find(name);
+  // The reader reports a missing file.
+  if (listed == model.card.files.end() || !std::filesystem::is_regular_file(path)) return path;
+  if (current_hash(path) == listed->second) return path;
+  if (const std::string other = stand_in(path); !other.empty()) refuse(path, other);
+  refuse(path,
+         "its hash differs from the one in model.yaml: copy the model folder again or, if the "
+         "change is intended, run oasis-convert verify --update on the folder");
 }
 
 }  // namespace oasis::model

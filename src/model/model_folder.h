@@ -93,9 +93,12 @@ struct FileStatus {
 /// Reads all of them. `oasis::Error` if a file cannot be read.
 std::vector<FileStatus> verify_files(const ModelFolder& folder);
 
-/// The cheap part of that, before a model is loaded: every listed file is there (the encoder, which
-/// only training needs, may be left out), and those of at most 16 MiB have their hash.
-/// `oasis::Error` (unreadable_input) names the first that does not fit.
+/// Throws `oasis::Error` (unreadable_input) if a file that model.yaml lists is missing. The
+/// encoder, which only training needs, may be left out.
 void check_files(const ModelFolder& model);
+
+/// Returns the path of a file in the model's folder. Throws `oasis::Error` (unreadable_input) if
+/// model.yaml lists another hash for it. The readers of model_files.h call this themselves.
+std::filesystem::path verified_file(const ModelFolder& model, const std::string& name);
 
 }  // namespace oasis::model

@@ -10,6 +10,7 @@
 #include "../checkpoint/peak_memory.h"
 #include "checkpoint/safetensors.h"
 #include "core/files/file_hash.h"
+#include "model/model_files.h"
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "support/error_of.h"
@@ -193,6 +194,35 @@ TEST_F(ModelFolder, VerifyingComparesEveryFile) {
                         {"extra.safetensors", FileState::unlisted},
                         {"projector.safetensors", FileState::missing},
                     }));
+}
+
+TEST_F(ModelFolder, OnlyTheFilesThatAreReadMustHaveTheirHashes) {
+  fs::copy_file(folder_ / "dit.safetensors", folder_ / "dit_ema.safetensors");
+  write_model_description(folder_, read_model_description(folder_));
+  append("dit.safetensors", "x");
+  EXPECT_NO_THROW(OasisModel::load(folder_, {}));
+  append("dit_ema.safetensors", "x");
+  const std::string message = loading_error(ExitCode::unreadable_input);
+  EXPECT_NE(message.find("dit_ema.safetensors: its hash differs"), std::string::npos) << message;
+}
+
+TEST_F(ModelFolder, ALargeFileThatWasReplacedIsNeitherReadNorCopied) {
+  const std::string name = "vae_encoder.safetensors";
+  const auto write = [&](float value) {
+    checkpoint::write_safetensors(folder_ / name, {{"weight", torch::full({5 << 20}, value)}});
+  };
+  write(1);
+  write_model_description(folder_, read_model_description(folder_));
+  const model::ModelFolder model(folder_);
+  EXPECT_EQ(read_weights(model, name).at("weight")[0].item<float>(), 1);
+  write(2);
+  fs::create_directory(folder_ / "copy");
+  for (const std::string& message :
+       {test::error_of(ExitCode::unreadable_input, [&] { read_weights(model, name); }),
+        test::error_of(ExitCode::unreadable_input,
+                       [&] { copy_fixed_weights(model, folder_ / "copy"); })}) {
+    EXPECT_NE(message.find(name + ": its hash differs"), std::string::npos) << message;
+  }
 }
 
 TEST_F(ModelFolder, BrokenDescriptionsAreRefusedWithTheirLine) {

@@ -3,13 +3,19 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <chrono>
 #include <cstdint>
 #include <fstream>
 #include <optional>
 #include <system_error>
+#include <thread>
 
+#include "core/environment.h"
 #include "core/files/file_hash.h"
+#include "core/files/file_lock.h"
 #include "core/files/write_file.h"
+#include "core/uncounted_work.h"
+#include "core/work_step.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -33,11 +39,17 @@ std::optional<FileStamp> stamp_of(const std::filesystem::path& file) {
                    changed};
 }
 
+/// Lets an interrupt end a long wait, in programs that have nothing to save first.
+void allow_interrupt() {
+  const UncountedWork uncounted;
+  work_step();
+}
+
 }  // namespace
 
 std::string HashCache::remembered(const std::filesystem::path& file) const {
   const auto stamp = stamp_of(file);
-  if (!stamp) return {};
+  if (!stamp || folder_.empty()) return {};
   // Trust the cached hash only if it was written strictly after the file last changed. Timestamps
   // are coarse, so a change within the same clock tick would go unnoticed.
   const auto written = stamp_of(folder_ / stamp->inode);
@@ -49,8 +61,25 @@ std::string HashCache::remembered(const std::filesystem::path& file) const {
 }
 
 std::string HashCache::hash(const std::filesystem::path& file) const {
-  const std::string known = remembered(file);
-  return known.empty() ? refresh(file) : known;
+  if (std::string known = remembered(file); !known.empty()) return known;
+  const auto stamp = stamp_of(file);
+  if (!stamp || folder_.empty()) return refresh(file);
+  const std::filesystem::path lock_file = folder_ / (stamp->inode + ".lock");
+  std::optional<FileLock> lock;
+  try {
+    lock.emplace(lock_file);
+  } catch (const Error&) {  // The cache is read-only.
+    return refresh(file);
+  }
+  while (lock->take() == FileLock::Holder::others) {
+    allow_interrupt();
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  std::string hash = remembered(file);
+  if (hash.empty()) hash = refresh(file);
+  std::error_code ignored;
+  std::filesystem::remove(lock_file, ignored);
+  return hash;
 }
 
 std::string HashCache::peek(const std::filesystem::path& file) const {
@@ -61,8 +90,8 @@ std::string HashCache::peek(const std::filesystem::path& file) const {
 std::string HashCache::refresh(const std::filesystem::path& file) const {
   // Read the timestamps before hashing, so that a write during hashing invalidates the record.
   const auto stamp = stamp_of(file);
-  std::string hash = file_hash(file);
-  if (!stamp) return hash;
+  std::string hash = file_hash(file, [](std::size_t) { allow_interrupt(); });
+  if (!stamp || folder_.empty()) return hash;
   std::error_code reported_below;
   std::filesystem::create_directories(folder_, reported_below);
   try {
@@ -71,6 +100,11 @@ std::string HashCache::refresh(const std::filesystem::path& file) const {
     log::debug("{}", error.what());
   }
   return hash;
+}
+
+HashCache known_hashes() {
+  const std::filesystem::path models = installed_models_folder();
+  return HashCache(models.empty() ? models : models / ".hashes");
 }
 
 }  // namespace oasis

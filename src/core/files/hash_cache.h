@@ -8,13 +8,14 @@ namespace oasis {
 
 /// An on-disk cache of file hashes, with one small record per file in `folder`. A file is read
 /// again only after its inode, size or timestamps have changed. A failure to write a record is
-/// ignored. The functions return "sha256:<hex>", and throw `oasis::Error` if the file is
-/// unreadable.
+/// ignored, and with an empty `folder` nothing is cached. The functions return "sha256:<hex>", and
+/// throw `oasis::Error` if the file is unreadable.
 class HashCache {
  public:
   explicit HashCache(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
-  /// Returns the cached hash, or else reads the file and caches its hash.
+  /// Returns the cached hash, or else reads the file and caches its hash. If another process is
+  /// reading the file for this cache, waits for its result.
   std::string hash(const std::filesystem::path& file) const;
   /// Returns the cached hash, or else reads the file. Unlike `hash`, it never writes to the cache.
   std::string peek(const std::filesystem::path& file) const;
@@ -28,5 +29,8 @@ class HashCache {
 
   std::filesystem::path folder_;
 };
+
+/// Returns the user's cache of the hashes of weight files, which lies beside the installed models.
+HashCache known_hashes();
 
 }  // namespace oasis

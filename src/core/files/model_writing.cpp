@@ -30,6 +30,8 @@ ModelWriting::ModelWriting(Options options)
 
 ModelWriting::~ModelWriting() { current_writing = outer_; }
 
+bool ModelWriting::is_open() { return current_writing != nullptr; }
+
 std::string ModelWriting::known_hash(const std::filesystem::path& file) {
   if (current_writing == nullptr) return {};
   const auto found = current_writing->hashes_.find(inode_stamp(file));

@@ -29,6 +29,9 @@ class ModelWriting {
   ModelWriting(const ModelWriting&) = delete;
   ModelWriting& operator=(const ModelWriting&) = delete;
 
+  /// Whether this thread is within such a scope.
+  static bool is_open();
+
   /// Returns the hash of a file that was written or hashed during this thread's current
   /// `ModelWriting`. Returns an empty string if there is no such hash, or the file has changed
   /// since.

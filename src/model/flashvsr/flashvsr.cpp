@@ -78,8 +78,10 @@ std::unique_ptr<FlashVsr> FlashVsr::load(const model::ModelFolder& model,
   const std::filesystem::path& folder = model.path;
   const Settings settings = read_settings(model);
   check_files(model);
-  const auto part = [&](const char* name) { return checkpoint::load_safetensors(folder / name); };
-  Weights weights{part("projector.safetensors"), folder / "dit.safetensors",
+  const auto part = [&](const char* name) {
+    return checkpoint::load_safetensors(verified_file(model, name));
+  };
+  Weights weights{part("projector.safetensors"), verified_file(model, "dit.safetensors"),
                   part("decoder.safetensors"), part("prompt.safetensors")["context"]};
   if (!weights.prompt.defined() || weights.prompt.dim() != 2) {
     throw checkpoint::unreadable(folder / "prompt.safetensors",

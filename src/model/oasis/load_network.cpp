@@ -32,7 +32,7 @@ std::shared_ptr<WanDit> load_dit(const ModelFolder& model, const WanDitConfig& c
                                  bool only_folded) {
   // A checkpoint has no file of the DiT: its weights are assembled, and its LoRA is merged.
   if (only_folded && !model.checkpoint) {
-    const auto file = model.path / weights_name(model, "dit", choice == WeightsChoice::raw);
+    const auto file = verified_file(model, weights_name(model, "dit", choice == WeightsChoice::raw));
     if (auto dit = open_large_dit(config, file, options)) return dit;
   }
   require_room_for_dit(parameter_count(config), options);

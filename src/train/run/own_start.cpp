@@ -74,7 +74,7 @@ fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
   model::check_files(start);
   for (const std::string& name : needed_files(start, config)) {
     const fs::path file =
-        start.checkpoint ? start.checkpoint->unchanged_file(name) : start.path / name;
+        start.checkpoint ? start.checkpoint->unchanged_file(name) : verified_file(start, name);
     if (file.empty()) {
       copy_weight_file(start, name, folder);
     } else {
