@@ -4,12 +4,14 @@
 
 #include <cstddef>
 #include <exception>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "bench/benchmarks.h"
 #include "bench/kernel_work.h"
 #include "core/interrupt.h"
+#include "core/quiet_work.h"
 #include "frame_ops/custom_kernels.h"
 #include "oasis/core/log.h"
 
@@ -58,6 +60,8 @@ Json kernel_row(const nn::KernelRecord& record, bool backward, const Machine& ma
   FormTime last;
   const auto add = [&](const std::string& form) {
     try {
+      std::optional<QuietWork> quiet;  // A layer may warn that its kernel is switched off.
+      if (form == "plain") quiet.emplace();
       last = time_form(record.kernel, options, machine);
       row["input"] = last.shape;
       row[form + "_seconds"] = last.seconds;
@@ -68,7 +72,10 @@ Json kernel_row(const nn::KernelRecord& record, bool backward, const Machine& ma
     }
     throw_if_interrupted();
   };
-  const bool has_kernel = frame_ops::any_kernel_enabled(record.kernel, machine.device);
+  const bool needs_16_bits = record.group == nn::KernelGroup::tensor_core ||
+                             record.kernel == nn::CudaKernel::temporal_winograd;
+  const bool has_kernel = frame_ops::any_kernel_enabled(record.kernel, machine.device) &&
+                          !(needs_16_bits && machine.precision == at::kFloat);
   {
     const auto off = switch_off(record.kernel);
     add("plain");
