@@ -52,7 +52,7 @@ def main() -> int:
     kind.add_argument("--peers", action="store_true")
     kind.add_argument("--published", action="store_true")
     options = parser.parse_intermixed_args()
-    out = Path(os.environ.get("OUT") or ("gpu-results/published" if options.published else "gpu-results")).resolve()
+    out = Path(os.environ.get("OUT") or Path("gpu-results", "published" * options.published, "selected" * bool(options.steps))).resolve()
     machine = find_machine(options, out)
     missing = missing_downloads(options.bin) if options.published else {}
     try:

@@ -1,7 +1,5 @@
 """The steps that write models, clips and loss networks for later steps."""
 
-import os
-import shutil
 from pathlib import Path
 
 from .runner import Runner
@@ -22,7 +20,9 @@ def write_nano(run: Runner) -> None:
 def write_wan(run: Runner) -> None:
     """Writes a model with global heads, and shares its DiT with a routed model and with one that has a light decoder."""
     write_model(run, "--size wan-1.3b --precision bf16")
-    shutil.copytree(run.folder / "global", run.folder / "routed", copy_function=os.symlink)
+    (run.folder / "routed").mkdir()
+    for file in (run.folder / "global").iterdir():  # The links are relative, since the results folder may move.
+        (run.folder / "routed" / file.name).symlink_to(Path("../global", file.name))
     layers = []
     for layer in range(30):  # as oasis-bench --routed 40/20/40 spreads the 12 heads of each layer
         dense, unwindowed = ((layer + 1) * 12 * percent // 100 - layer * 12 * percent // 100 for percent in (40, 60))

@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import sys
 from pathlib import Path
 
 from .machine import Machine
@@ -26,6 +27,8 @@ def begin(out: Path, names: list[str], programs: Path, machine: Machine) -> dict
     """Returns the steps that an unfinished call of the same check has run, and deletes what earlier calls left of the others."""
     record, identity = out / WORK / "identity.json", identify(names, programs, machine)
     finished = {}
+    if record.exists() and (earlier := json.loads(record.read_text()))[0] != names and earlier[1:] == json.loads(identity)[1:]:
+        sys.exit(f"error: {out} holds an unfinished check with other steps. Continue that one, delete the folder, or set OUT.")
     if record.exists() and record.read_text() == identity and (out / "steps.json").exists():
         steps = json.loads((out / "steps.json").read_bytes())
         finished = {step["name"]: Outcome(**step) for step in steps if step["status"] not in ("unfinished", "skipped")}

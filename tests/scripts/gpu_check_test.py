@@ -159,7 +159,7 @@ class Verdicts(unittest.TestCase):
 class Script(MachineTest):
     def setUp(self) -> None:
         super().setUp()
-        self.environment["MOCK_CUDA_GPU"] = "a100"
+        self.environment |= {"MOCK_CUDA_GPU": "a100", "OUT": "gpu-results"}
         self.write("../bin/nvidia-smi", f'#!/bin/bash\nMOCK_CUDA_GPU=${{MOCK_CUDA_GPU:-a100}} exec "$FAKE_PYTHON" -IS '
                                         f'"{REPOSITORY}/tests/mock_cuda/stand_ins/nvidia-smi" "$@"')
         self.write("../bin/compute-sanitizer", '#!/bin/bash\nexec "${@: -3}"')
@@ -303,6 +303,12 @@ class Script(MachineTest):
         self.check(143, steps, BEFORE=interrupt)
         os.utime(self.checkout / "gpu-pack/bin/gpu_test", (0, 0))
         self.assertEqual(run_again(), ["gpu_test", "oasis-convert", "oasis-convert", "oasis-bench"])
+
+    def test_other_steps_do_not_replace_an_unfinished_check(self) -> None:
+        report = self.check(1, "self-check --minutes 0.005", BEFORE="sleep 1000")
+        self.assertEqual(self.check(1, "attention"), report)
+        self.assertEqual(self.check(0, "attention", OUT=""), report)
+        self.assertIn("\npassed: attention\n", self.result("selected/report.txt"))
 
     def test_the_time_limit_stops_a_running_step_and_reports(self) -> None:
         self.assertIn("\nunfinished: self-check attention\n", self.check(1, "self-check --minutes 0.005 attention", BEFORE="sleep 1000"))
