@@ -81,6 +81,12 @@ TEST_F(ProjectorPrograms, RoutingOnBaseTakesTheFittedProjector) {
   EXPECT_TRUE(fs::exists(folder_ / "routed/head_map.yaml"));
 }
 
+TEST_F(ProjectorPrograms, TheFitGivesNoChangedFileANewHash) {
+  std::ofstream(folder_ / "model/dit.safetensors", std::ios::app) << " ";
+  EXPECT_EQ(run("oasis-train --config {}/run.yaml --ridge 2"), 3) << said();
+  EXPECT_NE(said().find("dit.safetensors: its hash differs"), std::string::npos) << said();
+}
+
 TEST_F(ProjectorPrograms, TrainingFitsARandomProjectorFirstAndOnlyOnce) {
   ASSERT_EQ(run("oasis-train --config {}/run.yaml"), 0) << said();
   EXPECT_TRUE(model::projector_is_fit(folder_ / "model"));

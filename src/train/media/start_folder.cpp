@@ -50,6 +50,11 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   }
   const at::NoGradGuard no_grad;
   const auto about = describe_start(config);
+  // model.yaml gets new hashes below, which must not make a changed file look intact.
+  const model::ModelFolder start(config.start);
+  for (const auto& [name, hash] : start.card.files) {
+    if (!name.starts_with("projector")) verified_file(start, name);
+  }
   const auto encoder = model::load_encoder(
       config.start, about, {device, precision_from(training_precision(config, device), device)});
   RidgeRegression regression;
