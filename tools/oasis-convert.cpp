@@ -407,7 +407,10 @@ int run(int argc, char** argv) {
   if (command == "pack") convert::pack(pack);
   if (command == "clip") convert::clip_for_iqa(source, out);
   if (command == "verify") {
-    if (update) convert::update_hashes(source);
+    if (update) {
+      model::update_hashes(source);
+      log::info("{}: updated the hashes in model.yaml", source.string());
+    }
     verify(source, json_output(*check, json));
   }
   return 0;

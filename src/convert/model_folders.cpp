@@ -261,13 +261,4 @@ void refuse_weight_file_name(const fs::path& out, std::string_view advice) {
   }
 }
 
-void update_hashes(const fs::path& folder) {
-  const model::ModelCard card = model::ModelFolder(folder).card;
-  // head_map.yaml is not rewritten, because stored work identifies the model by its hash.
-  model::write_model_card(
-      folder, card,
-      card.network.empty() ? model::settings_text(model::read_model_description(folder)) : "");
-  log::info("{}: updated the hashes in model.yaml", folder.string());
-}
-
 }  // namespace oasis::convert

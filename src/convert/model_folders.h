@@ -80,7 +80,4 @@ void require_usable_encoder(const std::filesystem::path& folder);
 /// the extension of a weight file, such as .pth.
 void refuse_weight_file_name(const std::filesystem::path& out, std::string_view advice);
 
-/// Puts the hashes of a model folder's files as they are into its model.yaml.
-void update_hashes(const std::filesystem::path& folder);
-
 }  // namespace oasis::convert

@@ -29,10 +29,23 @@ using config::ConfigNode;
 /// Small files are read every time, which is quick and also notices a damaged disk.
 std::string current_hash(const std::filesystem::path& file) {
   constexpr std::uintmax_t least_cached_bytes = std::uintmax_t{16} << 20;
-  if (std::filesystem::file_size(file) < least_cached_bytes) return file_hash(file);
+  if (!is_regular_file(file) || file_size(file) < least_cached_bytes) return file_hash(file);
   std::optional<ModelWriting> shows_progress;
   if (!ModelWriting::is_open()) shows_progress.emplace(ModelWriting::Options{});
   return known_hashes().hash(file);
+}
+
+/// Returns the lines of model.yaml that list the folder's weight files as they are now.
+std::string files_section(const std::filesystem::path& folder) {
+  std::map<std::string, std::string> files;
+  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    if (entry.path().extension() == ".safetensors") {
+      files[entry.path().filename().string()] = current_hash(entry.path());
+    }
+  }
+  std::string text = files.empty() ? "" : "files:\n";
+  for (const auto& [name, hash] : files) text += fmt::format("  {}: {}\n", name, hash);
+  return text;
 }
 
 /// Names of files in the folder itself, hashes as `file_hash` gives them.
@@ -119,12 +132,6 @@ ModelFolder ModelFolder::without_files(const std::string& family) {
 void write_model_card(const std::filesystem::path& folder, ModelCard card,
                       const std::string& architecture) {
   card.provenance = without_teacher_path(card.provenance);
-  card.files.clear();
-  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-    if (entry.path().extension() == ".safetensors") {
-      card.files[entry.path().filename().string()] = file_hash(entry.path());
-    }
-  }
   std::string text = fmt::format(
       "format: 1\nname: {:?}\ntrained: {}\nlicence: {:?}\nprovenance: {:?}\nprecision: {}\nscale: "
       "{}\n",
@@ -137,11 +144,19 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
   } else if (card.family != "oasis") {
     text += fmt::format("family: {}\n", card.family);
   }
-  text += architecture;
-  if (!card.files.empty()) text += "files:\n";
-  for (const auto& [name, hash] : card.files) text += fmt::format("  {}: {}\n", name, hash);
+  write_file(folder / "model.yaml", text + architecture + files_section(folder));
+}
 
-  write_file(folder / "model.yaml", text);
+void update_hashes(const ModelFolder& model) {
+  if (!model.yaml) return;  // The oldest custom models record no hashes.
+  std::ifstream card(model.path / "model.yaml");
+  std::string text;
+  bool in_files = false;
+  for (std::string line; std::getline(card, line);) {
+    if (line.find_first_not_of(" \t\r#") == 0) in_files = line.starts_with("files:");
+    if (!in_files) text += line + "\n";
+  }
+  write_file(model.path / "model.yaml", text + files_section(model.path));
 }
 
 void record_training_step(const std::filesystem::path& folder, std::int64_t step) {

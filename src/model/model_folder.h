@@ -77,6 +77,10 @@ struct ModelFolder {
 void write_model_card(const std::filesystem::path& folder, ModelCard card,
                       const std::string& architecture = {});
 
+/// Puts the hashes of the folder's weight files as they are now into its model.yaml, and keeps the
+/// rest of that text.
+void update_hashes(const ModelFolder& model);
+
 /// Adds `step` to a `model.yaml` that was written with the default `ModelOrigin`, without hashing
 /// the weights again. Leaves any other folder as it is.
 void record_training_step(const std::filesystem::path& folder, std::int64_t step);

@@ -359,6 +359,22 @@ TEST_F(Convert, VerifyNamesWhatChanged) {
   EXPECT_EQ(run("verify {}/nano --update").code, 0);
 }
 
+TEST_F(Convert, UpdatingTheHashesServesEveryFamilyAndKeepsTheOtherLines) {
+  fs::create_directory(folder_ / "other");
+  std::ofstream(folder_ / "other/dit.safetensors") << "abc";
+  const std::string before = "# mine\r\nformat: 1\r\nname: a\r\nfamily: flashvsr\r\n";
+  const std::string after = "trained: true\r\n";
+  std::ofstream(folder_ / "other/model.yaml")
+      << before << "files:\r\n  gone.safetensors: sha256:" << std::string(64, '0') << "\r\n"
+      << after;
+  const Outcome outcome = run("verify {}/other --update");
+  EXPECT_EQ(outcome.code, 0) << outcome.text;
+  std::ifstream card(folder_ / "other/model.yaml");
+  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(card), {}),
+            before + after + "files:\n  dit.safetensors: sha256:" +  // of "abc", from FIPS 180-2
+                "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad\n");
+}
+
 TEST_F(Convert, AnInitialisedModelSaysThatItsHeadMapIsAPattern) {
   ASSERT_EQ(run("init --size nano {}/nano").code, 0);
   const ModelDescription about = read_model_description(folder_ / "nano");

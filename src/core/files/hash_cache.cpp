@@ -71,7 +71,9 @@ std::string HashCache::hash(const std::filesystem::path& file) const {
   } catch (const Error&) {  // The cache is read-only.
     return refresh(file);
   }
-  while (lock->take() == FileLock::Holder::others) {
+  constexpr int silent_tries = 500;
+  for (int tries = 0; lock->take() == FileLock::Holder::others; ++tries) {
+    if (tries == silent_tries) log::info("waiting for another process to hash {}", file.string());
     allow_interrupt();
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }

@@ -32,8 +32,10 @@ std::shared_ptr<WanDit> load_dit(const ModelFolder& model, const WanDitConfig& c
                                  bool only_folded) {
   // A checkpoint has no file of the DiT: its weights are assembled, and its LoRA is merged.
   if (only_folded && !model.checkpoint) {
-    const auto file = verified_file(model, weights_name(model, "dit", choice == WeightsChoice::raw));
-    if (auto dit = open_large_dit(config, file, options)) return dit;
+    const std::string name = weights_name(model, "dit", choice == WeightsChoice::raw);
+    if (leaves_dit_in_file(config, model.path / name, options)) {
+      return open_large_dit(config, verified_file(model, name), options);
+    }
   }
   require_room_for_dit(parameter_count(config), options);
   auto dit = std::make_shared<WanDit>(config, weights_options(options));

@@ -5,14 +5,17 @@
 
 namespace oasis::model {
 
+bool leaves_dit_in_file(const WanDitConfig& config, const std::filesystem::path& file,
+                        const LoadOptions& options) {
+  return options.device.is_cpu() && parameter_count(config) >= kLargeDitParameters &&
+         checkpoint::is_local_file(file);
+}
+
 std::shared_ptr<WanDit> open_large_dit(const WanDitConfig& config,
                                        const std::filesystem::path& file,
                                        const LoadOptions& options,
                                        const checkpoint::TensorFile::Rename& rename) {
-  if (!options.device.is_cpu() || parameter_count(config) < kLargeDitParameters ||
-      !checkpoint::is_local_file(file)) {
-    return nullptr;
-  }
+  if (!leaves_dit_in_file(config, file, options)) return nullptr;
   WanDitConfig in_memory = config;
   in_memory.layers = 1;
   require_room_for_dit(parameter_count(in_memory), options);

@@ -14,9 +14,13 @@ namespace oasis::model {
 /// small tiles, where reading the weights for each tile would cost much time.
 inline constexpr std::int64_t kLargeDitParameters = 100'000'000;
 
+/// Whether the DiT is large, the device is the CPU and the file is on a local disk.
+bool leaves_dit_in_file(const WanDitConfig& config, const std::filesystem::path& file,
+                        const LoadOptions& options);
+
 /// Opens a DiT for inference, and leaves its blocks' weights in `file` (see `WanDit`). Returns null
-/// unless the DiT is large, the device is the CPU and the file is on a local disk; the caller then
-/// loads the DiT whole. Throws `oasis::Error` if the file does not fit `config`.
+/// unless `leaves_dit_in_file`; the caller then loads the DiT whole. Throws `oasis::Error` if the
+/// file does not fit `config`.
 std::shared_ptr<WanDit> open_large_dit(const WanDitConfig& config,
                                        const std::filesystem::path& file,
                                        const LoadOptions& options,
