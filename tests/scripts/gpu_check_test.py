@@ -286,7 +286,8 @@ class Script(MachineTest):
 
     def test_the_finished_steps_survive_a_kill(self) -> None:
         for name, status in [("KILL", -9), ("TERM", 143)]:
-            report = self.check(status, BEFORE=f"[[ $0 != *golden* ]] || {{ kill -{name} $PPID; sleep 1; }}")
+            interrupt = f"kill -{name} $PPID; while kill -0 $PPID; do sleep 0.01; done"  # The step outlasts the check.
+            report = self.check(status, BEFORE=f"[[ $0 != *golden* ]] || {{ {interrupt}; }}")
             self.assertIn("passed: self-check programs\nfailed: nothing\nunfinished: golden-fp32 ", report)
 
     def test_a_second_call_runs_only_the_unfinished_steps_unless_a_program_has_changed(self) -> None:
