@@ -10,7 +10,6 @@
 
 #include "arguments.h"
 #include "callbacks.h"
-#include "degrade/registered_operator.h"
 #include "oasis/degrade/operator.h"
 
 namespace oasis::python {
@@ -85,7 +84,6 @@ void register_python_operator(const std::string& name) {
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.def("register_operator(str name) -> ()", &register_python_operator);
-  library.def("set_source_hash(str name, str hash) -> ()", &degrade::set_source_hash);
 }
 
 }  // namespace oasis::python

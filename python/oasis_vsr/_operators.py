@@ -8,7 +8,6 @@ import torch
 from torch import Tensor
 
 from ._library import callback
-from ._source_hash import source_hash
 
 
 @dataclasses.dataclass(frozen=True)
@@ -105,7 +104,6 @@ def register_operator(name: str, function: Operator, /, **parameters: Parameter)
     name = name.lower()
     if name not in _OPERATORS:
         torch.ops.oasis.register_operator(name)
-    torch.ops.oasis.set_source_hash(name, source_hash(function))
     _OPERATORS[name] = function, declared
 
 

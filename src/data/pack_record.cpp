@@ -20,14 +20,6 @@ constexpr int kPackFormat = 1;
 
 fs::path record_of(const fs::path& folder) { return folder / "samples.json"; }
 
-bool holds_shards(const fs::path& folder) {
-  std::error_code not_there;
-  for (const auto& entry : fs::directory_iterator(folder, not_there)) {
-    if (entry.path().extension() == ".safetensors") return true;
-  }
-  return false;
-}
-
 PackSettings read_record(const fs::path& path) {
   const Error unknown(ExitCode::usage, fmt::format("{}: is damaged or from a newer version, so no "
                                                    "samples can be added: choose another folder",
@@ -35,7 +27,12 @@ PackSettings read_record(const fs::path& path) {
   try {
     const auto json = read_json(path);
     if (json.at("format") != kPackFormat) throw unknown;
-    return json.at("made_from").get<PackSettings>();
+    auto settings = json.at("made_from").get<PackSettings>();
+    // Release 0.16.0 also recorded hashes of Python source, which are no longer compared.
+    std::erase_if(settings, [](const auto& setting) {
+      return setting.first.starts_with("code or constants of the operator ");
+    });
+    return settings;
   } catch (const InvalidJson&) {
     throw unknown;
   } catch (const nlohmann::json::exception&) {
@@ -91,6 +88,14 @@ void require_same_inputs(const fs::path& folder, const std::vector<InputIdentity
 
 std::vector<std::string> recorded_inputs(const fs::path& folder) {
   return read_json(record_of(folder)).value("inputs", std::vector<std::string>());
+}
+
+bool holds_shards(const fs::path& folder) {
+  std::error_code not_there;
+  for (const auto& entry : fs::directory_iterator(folder, not_there)) {
+    if (entry.path().extension() == ".safetensors") return true;
+  }
+  return false;
 }
 
 bool is_unmarked_pack(const fs::path& folder) {

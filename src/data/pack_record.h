@@ -51,6 +51,9 @@ void require_same_inputs(const std::filesystem::path& folder,
 /// Returns the `InputIdentity::record` of each of those files. Releases up to 0.7.0 recorded none.
 std::vector<std::string> recorded_inputs(const std::filesystem::path& folder);
 
+/// Whether the folder itself holds samples. Subfolders do not count.
+bool holds_shards(const std::filesystem::path& folder);
+
 /// Whether the folder holds samples but no samples.json with their settings.
 bool is_unmarked_pack(const std::filesystem::path& folder);
 

@@ -13,7 +13,6 @@
 #include <mutex>
 #include <opencv2/core.hpp>
 #include <utility>
-#include <variant>
 
 #include "config/words.h"
 #include "core/gpu_memory.h"
@@ -28,7 +27,6 @@ struct OperatorRegistry {
   std::vector<std::string> names = {"blur", "resize", "resize_to_target", "noise",
                                     "jpeg", "video",  "shuffle"};
   std::map<std::string, OperatorFactory> factories;
-  std::map<std::string, std::string> source_hashes;
 };
 
 OperatorRegistry& operator_registry() {
@@ -113,24 +111,6 @@ std::vector<std::string> known_operators() {
   OperatorRegistry& registry = operator_registry();
   const std::lock_guard lock(registry.mutex);
   return registry.names;
-}
-
-void set_source_hash(const std::string& name, const std::string& hash) {
-  OperatorRegistry& registry = operator_registry();
-  const std::lock_guard lock(registry.mutex);
-  registry.source_hashes[name] = hash;
-}
-
-std::map<std::string, std::string> source_hashes(const DegradationOptions& options) {
-  OperatorRegistry& registry = operator_registry();
-  const std::lock_guard lock(registry.mutex);
-  std::map<std::string, std::string> hashes;
-  for (const OperatorOptions& entry : options.operators) {
-    if (const auto* registered = std::get_if<RegisteredOptions>(&entry.kind)) {
-      hashes[registered->op] = registry.source_hashes[registered->op];
-    }
-  }
-  return hashes;
 }
 
 void with_operator_name(const std::string& name, const std::function<void()>& work) try {

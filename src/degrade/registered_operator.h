@@ -2,11 +2,9 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
-#include "degrade/options.h"
 #include "degrade/plan.h"
 #include "oasis/degrade/operator.h"
 
@@ -22,13 +20,6 @@ OperatorFactory find_operator(const std::string& name);
 
 /// The names of the built-in operators, and then those of the registered ones.
 std::vector<std::string> known_operators();
-
-/// Notes a hash of the source code of the operator `name`, which is in lower case. It is empty if
-/// the source is unknown, as for every C++ operator.
-void set_source_hash(const std::string& name, const std::string& hash);
-
-/// Returns that hash for each registered operator that `options` uses, by the operator's name.
-std::map<std::string, std::string> source_hashes(const DegradationOptions& options);
 
 /// Calls `work`, and puts the operator's name in front of any error. The original exception is
 /// nested in the new one.

@@ -372,5 +372,7 @@ def test_degrade_to_packs_the_samples_of_training() -> None:
     found = [packed[f"{name}.{n:08}"].transpose(0, 1) / 255 for n in range(4) for name in ("lq", "hq")]
     torch.testing.assert_close(found, list(itertools.chain(*seen(noise, "degradation=stage1"))))
     run("oasis-train", "--config=config.yaml", "--device=cpu", "--set=data.train=packed", "--out=stock")
-    assert run_main(*options, "--samples=5", dataset=noise) == {0}
-    assert run_main(*options, "--samples=6", dataset=edited) == {2}
+    assert run_main(*options, "--samples=4", dataset=noise) == {2}
+    assert run_main(*options, "--samples=5", "--resume", dataset=noise) == {0}
+    assert "hq.00000004" in read_safetensors(Path("packed/samples-000000.safetensors"))
+    assert run_main(*options, "--samples=6", "--resume", dataset=edited) == {2}

@@ -1,6 +1,5 @@
 """Tests of degradation operators that are written in Python."""
 
-import runpy
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +8,6 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
-from oasis_vsr._source_hash import source_hash
 from small_run import run_script, train, weights, write_pipeline
 from support import ffmpeg, make_clip
 
@@ -77,63 +75,38 @@ def test_a_new_run_does_not_reuse_a_head_map_that_an_operator_has_shaped(capfd: 
 
 
 PACK = """
-import itertools, pathlib, runpy, sys, oasis_vsr as ov
+import pathlib, sys, oasis_vsr as ov
 
-SOURCE = "def loss(inputs): return 1\\ndef grain(frames, draws): return [frame + 0.1 for frame in frames]\\n"
-options, counts = sys.argv[:], itertools.count(1)
+options = sys.argv[:]
 
-def pack(folder, source, has_file=True):
-    count, variables = next(counts), {}
-    if has_file:
-        pathlib.Path(f"code{count}.py").write_text(source)
-        variables = runpy.run_path(f"code{count}.py")
-    else:
-        exec(compile(source, "<no file>", "exec"), variables)
-    ov.register_operator("grain", variables["grain"])
-    sys.argv = [*options, str(count), "--degrade-to", folder]
+def pack(folder, count, *more):
+    sys.argv = [*options, str(count), "--degrade-to", folder, *more]
     try:
         ov.train_main()
     except SystemExit as end:
         print(end.code, flush=True)
 
-pack("new", SOURCE.replace("in frames", "in frames[1:]"))  # This fails, and leaves nothing to protect.
-pack("new", SOURCE)
-pack("new", "# a comment\\n" + SOURCE.replace("return 1", "return 2"))
-pack("new", SOURCE, has_file=False)
-pack("new", SOURCE.replace("0.1", "0.5"))
-pack("old", SOURCE, has_file=False)  # Like those of earlier releases, this folder records no source.
-pack("old", SOURCE)
+ov.register_operator("grain", lambda frames, _: frames[1:])
+pack("mine", 1)  # This fails, and leaves nothing to protect.
+ov.register_operator("grain", lambda frames, _: [frame + 0.1 for frame in frames])
+pack("mine", 1)
+pack("mine", 1)
+for record in pathlib.Path("mine").glob("samples.json"):  # Release 0.16.0 recorded a hash of the source.
+    old = '"made_from": {"code or constants of the operator \\'grain\\'": "0", '
+    record.write_text(record.read_text().replace('"made_from": {', old))
+pack("mine", 2, "--resume")
+for count in 1, 2:
+    pack("built-in", count, "--set=degradation=stage1")
 """
 
 
 @pytest.mark.usefixtures("training_inputs")
 @pytest.mark.parametrize("amount", [["--samples"], ["--whole", "--seeds"]], ids=["samples", "test set"])
-def test_packing_is_refused_once_the_source_of_an_operator_has_changed(amount: list[str]) -> None:
+def test_a_folder_with_samples_of_an_operator_needs_resume(amount: list[str]) -> None:
     Path("pack.py").write_text(PACK)
     done = run_script("pack.py", "--set", write_pipeline("{op: grain}"), *amount)
-    assert done.stdout.split() == ["1", "0", "0", "0", "2", "0", "0"], done.stderr
-    assert "code or constants of the operator 'grain'" in done.stderr
-
-
-@pytest.mark.parametrize(
-    "definition",
-    [
-        "SIGMA = {0}\ndef op(frames, _): return [frame + SIGMA for frame in frames]",
-        "def make(sigma): return lambda frames, _: [frame + sigma for frame in frames]\nop = make({0})",
-        "import functools\ndef add(frames, _, sigma): return frames\nop = functools.partial(add, sigma={0})",
-        "import torch\n@torch.no_grad()\ndef op(frames, _): return frames[:{0}]",
-        "SIGMA = {0}\ndef op(frames, _, sigma=SIGMA): return frames",
-        "RANGE = (0, {0})\nHERE = __import__('os').path.abspath(__file__)\ndef op(frames, _): return RANGE, HERE",
-    ],
-    ids=["global", "closure", "partial", "decorated", "default", "tuple_and_path"],
-)
-def test_the_source_of_an_operator_includes_only_its_own_constants(definition: str) -> None:
-    hashes: list[str] = []
-    for sigma, other in ((1, 1), (1, 2), (2, 2)):
-        file = Path(f"code{len(hashes)}.py")
-        file.write_text(f"frame = WEIGHT = {other}\n{definition.format(sigma)}\n")
-        hashes.append(source_hash(runpy.run_path(str(file))["op"]))
-    assert hashes[0] == hashes[1] != hashes[2]
+    assert done.stdout.split() == ["1", "0", "2", "0", "0", "0"], done.stderr
+    assert "mine already has samples, and OASIS cannot tell whether your degradation operators" in done.stderr
 
 
 @pytest.mark.parametrize(

@@ -166,12 +166,14 @@ int preview_data(const train::TrainConfig& config, int samples,
 
 int pack_data(const train::TrainConfig& config, const PackOptions& options,
               const std::shared_ptr<const data::SampleSource>& own) {
-  if (options.whole) return train::write_whole_clips(options.folder, config, options.clips);
+  if (options.whole) {
+    return train::write_whole_clips(options.folder, config, options.clips, options.resume);
+  }
   train::Teacher teacher;
   if (!config.teacher.empty())
     teacher = distill::open_teacher(config.teacher, parse_device(""), config.scale);
   train::write_packed(options.folder, config, options.samples, teacher,
-                      own ? train::own_samples(own, config) : nullptr);
+                      own ? train::own_samples(own, config) : nullptr, options.resume);
   return 0;
 }
 

@@ -19,9 +19,10 @@ struct PackOptions {
   int samples = 512;
   bool whole = false;  ///< whole clips, lossless, instead of samples
   train::WholeClipOptions clips;
+  bool resume = false;  ///< keeps what the program's own dataset or operators made earlier
 };
 
-/// All of them but the folder.
+/// All of them but the folder and `resume`.
 void add_pack_options(CLI::App& app, PackOptions& options);
 
 /// Lists on standard output what of the training set cannot be used, and why.

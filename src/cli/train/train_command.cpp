@@ -183,7 +183,8 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
                       ->check(CLI::Range(1, 64));
   auto* pack = app.add_option("--degrade-to", options.packing.folder,
                               "Write degraded training samples, or with --whole a test set, into "
-                              "this folder, and exit")
+                              "this folder, and exit. With your own dataset or operators, a "
+                              "folder that has samples needs --resume")
                    ->option_text("FOLDER");
   add_pack_options(app, options.packing);
   begin_group(app, "Options");
@@ -196,6 +197,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   if (!parse_command_line(app, "oasis-train", argc, argv)) return std::nullopt;
   options.json = json_output(app, json);
   if (resume->count() > 0) options.resume = "auto";
+  options.packing.resume = resume->count() > 0;
   if (gpus->count() > 0) options.device = "cuda";
   if (options.processes > 1 && options.device.starts_with("cuda:")) {
     throw Error(ExitCode::usage,

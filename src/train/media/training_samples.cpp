@@ -27,8 +27,8 @@
 #include "data/sample_loader.h"
 #include "data/sharpen.h"
 #include "data/video_source.h"
+#include "degrade/options.h"
 #include "degrade/read_options.h"
-#include "degrade/registered_operator.h"
 #include "media/file_kind.h"
 #include "media/image/image_bytes.h"
 #include "oasis/core/error.h"
@@ -198,26 +198,9 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   return settings;
 }
 
-/// Returns the settings that record the source code of the pipeline's operators. An edit can be
-/// noticed only if both the pack in `folder` and this process know that source.
-data::PackSettings operator_settings(const std::filesystem::path& folder,
-                                     const TrainConfig& config) {
-  data::PackSettings settings;
-  if (!data::packed_shards(config.data.train).empty()) return settings;
-  const auto pipeline = make_pipeline(config);
-  if (!pipeline) return settings;
-  for (const auto& [name, hash] : degrade::source_hashes(pipeline->options())) {
-    const std::string key = fmt::format("code or constants of the operator '{}'", name);
-    const std::string recorded = data::recorded_setting(folder, key).value_or(hash);
-    if (!recorded.empty()) settings[key] = hash.empty() ? recorded : hash;
-  }
-  return settings;
-}
-
-/// The settings of a pack of a program's own samples. The files and code behind them are unknown,
-/// so the first sample's pixels stand for those.
-data::PackSettings own_sample_settings(const std::filesystem::path& folder,
-                                       const TrainConfig& config,
+/// The settings of a pack of a program's own samples. The files behind them are unknown, so the
+/// first sample's pixels stand for those, also in `identify_packed_samples`.
+data::PackSettings own_sample_settings(const TrainConfig& config,
                                        const data::SampleSource& source) {
   const data::TrainingSample first = source.sample(0);
   const at::Tensor values = at::cat({first.hq.flatten(), first.lq.flatten()});
@@ -228,7 +211,6 @@ data::PackSettings own_sample_settings(const std::filesystem::path& folder,
                                  {"first sample", fmt::format("{:08x}", crc32c(bytes))}};
   if (!config.settings.contains("degradation")) return settings;
   settings["degradation"] = describe_degradation(config.degradation);
-  settings.merge(operator_settings(folder, config));
   return settings;
 }
 
@@ -450,8 +432,17 @@ void write_contact_sheet(const std::filesystem::path& path, const data::SampleSo
   media::write_png(path, sheet);
 }
 
+void refuse_without_resume(const std::filesystem::path& folder, const std::string& code) {
+  throw Error(ExitCode::usage,
+              fmt::format("{} already has samples, and OASIS cannot tell whether your {} changed "
+                          "since they were made: choose another folder, or if nothing changed, "
+                          "pass --resume to keep them and add the missing ones",
+                          folder.string(), code));
+}
+
 void write_packed(const std::filesystem::path& folder, const TrainConfig& asked, std::int64_t count,
-                  const Teacher& teacher, const std::shared_ptr<const data::SampleSource>& own) {
+                  const Teacher& teacher, const std::shared_ptr<const data::SampleSource>& own,
+                  bool resume) {
   constexpr std::int64_t per_shard = 64;
   TrainConfig config = asked;
   config.teacher.clear();  // of what the samples are made from
@@ -490,7 +481,8 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
     writer.finish();
   };
   if (own) {
-    data::require_same_settings(folder, own_sample_settings(folder, config, *own));
+    data::require_same_settings(folder, own_sample_settings(config, *own));
+    if (!resume && data::holds_shards(folder)) refuse_without_resume(folder, "dataset");
     add_missing_shards(own);
     return;
   }
@@ -501,7 +493,6 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   keep_recorded_reading(config, std::atoi(reading.value_or("").c_str()));
   const auto source = make_source_and_size_loader(config);
   data::PackSettings settings = sample_settings(config, *source);
-  settings.merge(operator_settings(folder, config));
   if (taught) settings["teacher"] = teacher.identity;
   constexpr const char* teacher_key = "teacher's settings in model.yaml";
   const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";
@@ -509,6 +500,12 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   // Whether the new reading continues an old folder is decided by its clips alone.
   if (reading == "") settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
+  if (!resume && data::holds_shards(folder) && data::packed_shards(config.data.train).empty()) {
+    const auto pipeline = make_pipeline(config);
+    if (pipeline && degrade::has_registered_operator(pipeline->options())) {
+      refuse_without_resume(folder, "degradation operators");
+    }
+  }
   if (unrecorded) teacher.settings.accepts("", "pack into another folder");
   record_sources(folder, config, count, /*adds=*/first < count);
   add_missing_shards(source);

@@ -88,13 +88,20 @@ void for_each_sample(std::shared_ptr<const data::SampleSource> source, std::int6
 void write_contact_sheet(const std::filesystem::path& path, const data::SampleSource& source,
                          int count);
 
+/// Throws the `oasis::Error` (usage) for a `folder` with samples that the user's `code`, such as
+/// "dataset", may have made differently.
+[[noreturn]] void refuse_without_resume(const std::filesystem::path& folder,
+                                        const std::string& code);
+
 /// Writes samples 0 .. count - 1 of a configuration as shards; those that are there already are
 /// kept. HQ frames as they are, or, where the configuration names a teacher, what `teacher` makes
 /// of the LQ ones. `oasis::Error` (usage) if the folder's samples were made otherwise
 /// (`data::require_same_settings`). The samples come from `own` if that is given, and otherwise
-/// from `data.train`.
+/// from `data.train`. With `own` or a registered operator, a folder that has samples needs
+/// `resume`, by which the user vouches that this code is unchanged.
 void write_packed(const std::filesystem::path& folder, const TrainConfig& config,
                   std::int64_t count, const Teacher& teacher = {},
-                  const std::shared_ptr<const data::SampleSource>& own = nullptr);
+                  const std::shared_ptr<const data::SampleSource>& own = nullptr,
+                  bool resume = false);
 
 }  // namespace oasis::train

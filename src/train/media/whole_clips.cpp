@@ -23,8 +23,8 @@
 #include "data/media/clip_frames.h"
 #include "data/media/clip_search.h"
 #include "degrade/named_sample.h"
+#include "degrade/options.h"
 #include "degrade/read_options.h"
-#include "degrade/registered_operator.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -139,7 +139,6 @@ class EvaluationSet {
     try {
       const Json json = read_json<Json>(folder / "set.json");
       for (const Json& entry : json.at("clips")) listed_[entry.at("name")] = entry;
-      operators_ = json.value("operators", operators_);
       has_index_ = json.contains("config");
     } catch (const InvalidJson&) {
       refuse("it does not describe an evaluation set");
@@ -155,17 +154,13 @@ class EvaluationSet {
     return found->second.value("source", Json()) == utf8_name(clip.path.filename());
   }
 
-  /// Records the source code of the pipeline's operators, where it is known. Throws if clips were
-  /// degraded with other code.
-  void record_operators() {
-    if (!pipeline_) return;
-    const bool has_lq = std::ranges::any_of(
-        listed_, [this](const auto& clip) { return fs::exists(lq_path(clip.first, 0)); });
-    if (!has_lq) operators_.clear();
-    for (const auto& [name, hash] : degrade::source_hashes(pipeline_->options())) {
-      if (hash.empty() || operators_.try_emplace(name, hash).first->second == hash) continue;
-      refuse(fmt::format("the code or constants of the operator '{}' have changed since", name));
-    }
+  /// Whether the pipeline has a registered operator, and the folder already has LQ clips.
+  bool reuses_work_of_user_code() const {
+    if (!pipeline_ || !degrade::has_registered_operator(pipeline_->options())) return false;
+    std::error_code no_folder;
+    return std::ranges::any_of(
+        fs::recursive_directory_iterator(folder_ / "lq", no_folder),
+        [](const fs::directory_entry& file) { return file.path().extension() == ".mkv"; });
   }
 
   /// Lists a clip. Throws if files of this name are there that this run would make otherwise.
@@ -192,11 +187,10 @@ class EvaluationSet {
   void write_list() const {
     Json clips = Json::array();
     for (const auto& [name, entry] : listed_) clips.push_back(entry);
-    Json json = {{"program", version()},   {"seed", config_.seed},
+    const Json json = {{"program", version()},   {"seed", config_.seed},
                  {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
                  {"reading", static_cast<int>(config_.data.reading)},
                  {"clips", clips}};
-    if (!operators_.empty()) json["operators"] = operators_;
     write_file(folder_ / "set.json", json.dump(1) + "\n");
     if (!has_index_) return;
     for (const char* cache : {"index.json", "signatures.cache"}) fs::remove(folder_ / cache);
@@ -349,7 +343,6 @@ class EvaluationSet {
   WholeClipOptions options_;
   std::shared_ptr<const degrade::Pipeline> pipeline_;  ///< none: bicubic
   std::map<std::string, Json> listed_;                 ///< entries of `set.json` by name
-  std::map<std::string, std::string> operators_;       ///< the hashes of their source, by name
   /// Releases up to 0.15.0 kept the clip index in the set, with the paths of the sources.
   bool has_index_ = false;
 };
@@ -419,7 +412,7 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
 }  // namespace
 
 int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
-                      const WholeClipOptions& options) {
+                      const WholeClipOptions& options, bool resume) {
   TrainConfig config = requested;
   if (predates_layouts(folder)) keep_released_layout(config, folder);
   const int reading = recorded_reading(folder);
@@ -437,13 +430,15 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
   const data::ClipIndex index = index_whole_clips(folder, config);
   const auto& clips = index.clips;
   EvaluationSet set(folder, config, options);
-  set.record_operators();
   std::vector<std::string> names = names_of(clips, config.data.train, Naming::today);
   const std::vector<std::string> earlier = names_of(clips, config.data.train, Naming::earlier);
   for (std::size_t i = 0; i < clips.size(); ++i) {
     if (set.has(clips[i], earlier[i])) names[i] = earlier[i];
   }
   for (std::size_t i = 0; i < clips.size(); ++i) set.add(clips[i], names[i]);
+  if (!resume && set.reuses_work_of_user_code()) {
+    refuse_without_resume(folder, "degradation operators");
+  }
   set.write_list();
 
   Progress progress("degrading", "clips", static_cast<std::int64_t>(clips.size()));

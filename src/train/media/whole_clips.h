@@ -17,11 +17,12 @@ struct WholeClipOptions {
 /// as a whole and smaller by the scale; FFV1 in RGB, hence exact. `set.json` says what was drawn. A
 /// variant depends on (seed, stage, degradation, name, n) alone. Files that are there are kept;
 /// `oasis::Error` (usage) if `set.json` does not list them, or says that they are of another clip,
-/// length or size, or were drawn otherwise.
+/// length or size, or were drawn otherwise. With a registered operator, a folder that has LQ clips
+/// needs `resume`, as in `write_packed`.
 ///
 /// A clip is held in memory: its 8-bit frames, and the pipeline's between two operators; with
 /// `degradation: bicubic` one frame. Returns the exit code: 6 if some of the videos cannot be used.
 int write_whole_clips(const std::filesystem::path& folder, const TrainConfig& requested,
-                      const WholeClipOptions& options);
+                      const WholeClipOptions& options, bool resume = false);
 
 }  // namespace oasis::train
