@@ -57,12 +57,19 @@ PackedNames recorded_names(const fs::path& folder) {
   return read_json(record_of(folder)).value("names", PackedNames());
 }
 
-void record_clips(const fs::path& folder, PackedClips clips, PackedNames names) {
+PackedHashes recorded_hashes(const fs::path& folder) {
+  return read_json(record_of(folder)).value("hashes", PackedHashes());
+}
+
+void record_clips(const fs::path& folder, PackedClips clips, PackedNames names,
+                  PackedHashes hashes) {
   auto json = read_json<nlohmann::ordered_json>(record_of(folder));
   clips.merge(recorded_clips(folder));
   names.merge(recorded_names(folder));
+  hashes.merge(recorded_hashes(folder));
   json["clips"] = clips;
   json["names"] = names;
+  json["hashes"] = hashes;
   write_file(record_of(folder),
              json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
 }

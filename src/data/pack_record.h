@@ -37,11 +37,16 @@ using PackedClips = std::set<std::pair<std::string, std::uintmax_t>>;
 /// Maps the path of each of those clips to its `Clip::relative`.
 using PackedNames = std::map<std::string, std::string>;
 
-/// Adds `clips` and `names` to the folder's samples.json. Releases up to 0.6.0 recorded no clips,
-/// and those up to 0.15.0 no names.
-void record_clips(const std::filesystem::path& folder, PackedClips clips, PackedNames names);
+/// Maps the path of each of those clips to its `InputIdentity::content`.
+using PackedHashes = std::map<std::string, std::string>;
+
+/// Adds `clips`, `names` and `hashes` to the folder's samples.json. Releases up to 0.6.0 recorded
+/// no clips, those up to 0.15.0 no names, and those up to 0.16.0 no hashes.
+void record_clips(const std::filesystem::path& folder, PackedClips clips, PackedNames names,
+                  PackedHashes hashes);
 PackedClips recorded_clips(const std::filesystem::path& folder);
 PackedNames recorded_names(const std::filesystem::path& folder);
+PackedHashes recorded_hashes(const std::filesystem::path& folder);
 
 /// Records the files that samples are cut from, in the order of their first use. Throws
 /// `oasis::Error` (usage) if one that is already recorded has other content.

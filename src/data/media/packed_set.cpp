@@ -44,8 +44,10 @@ SetSources::SetSources(const std::vector<fs::path>& clips) {
   }
   for (const auto& [i, source] : sources_) {
     if (source.bytes > 0) by_bytes_.emplace(source.bytes, i);
+    if (source.hash.empty()) continue;
+    by_hash_.emplace(source.hash, i);
     // A stray file, such as .DS_Store, changes a folder's size but not its hash.
-    if (!source.hash.empty()) by_name_.emplace(source.file_name, i);
+    by_name_.emplace(source.file_name, i);
   }
 }
 
@@ -58,17 +60,21 @@ std::optional<std::size_t> SetSources::made_from(const fs::path& path) {
   return folder->second;
 }
 
-std::optional<std::size_t> SetSources::made_from(const fs::path& path, std::uintmax_t bytes,
-                                                 const std::set<std::string>& hashes,
-                                                 const std::set<std::string>& same_size) const {
+std::optional<std::size_t> SetSources::with_hash(const std::string& hash) const {
+  const auto found = by_hash_.find(hash);
+  return found == by_hash_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<std::size_t> SetSources::made_from(
+    const fs::path& path, std::uintmax_t bytes,
+    const std::function<bool(const SetSource&)>& has_content) const {
   const std::string name = utf8_name(path.filename());
   const bool is_folder = !media::is_video_file(path) && !media::is_image_file(path);
   for (const std::size_t i : candidates(path, bytes)) {
     const SetSource& source = sources_.at(i);
     if (source.bytes > 0 && source.bytes != bytes && !is_folder) continue;
-    const bool has_hashes = !source.hash.empty() && !hashes.empty();
-    if (has_hashes ? hashes.contains(source.hash) && may_be_copy(name, source.file_name, same_size)
-                   : source.bytes == bytes && source.file_name == name) {
+    if (has_content && !source.hash.empty() ? has_content(source)
+                                            : source.bytes == bytes && source.file_name == name) {
       return i;
     }
   }

@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -23,14 +23,6 @@ struct SetSource {
 /// set.json is missing, or was written by another program.
 std::map<std::string, SetSource> read_set_sources(const std::filesystem::path& set);
 
-/// Whether the file `name` may be the one that had the content of `wanted`, when that is known only
-/// of one of the files `same_size`. Uncompressed clips often have equal sizes, so a file that is
-/// named like `wanted` rules the others out.
-inline bool may_be_copy(const std::string& name, const std::string& wanted,
-                        const std::set<std::string>& same_size) {
-  return name == wanted || !same_size.contains(wanted);
-}
-
 /// Recognises the sources of test clips by their content, wherever they are now.
 class SetSources {
  public:
@@ -41,11 +33,14 @@ class SetSources {
   /// The content is read only if it has the size or the name of a source.
   std::optional<std::size_t> made_from(const std::filesystem::path& path);
 
-  /// The same for a `path` that no longer exists. It had `bytes`, and one of `hashes` if any are
-  /// known. `same_size` has the names of all files of that size that those hashes cover.
-  std::optional<std::size_t> made_from(const std::filesystem::path& path, std::uintmax_t bytes,
-                                       const std::set<std::string>& hashes,
-                                       const std::set<std::string>& same_size) const;
+  /// Returns the index of a clip whose source has this `SetSource::hash`.
+  std::optional<std::size_t> with_hash(const std::string& hash) const;
+
+  /// Like `made_from`, for a `path` that had `bytes` and is not read. Where the set records a hash,
+  /// `has_content` decides. Without that hash or that function, the name and the size decide.
+  std::optional<std::size_t> made_from(
+      const std::filesystem::path& path, std::uintmax_t bytes,
+      const std::function<bool(const SetSource&)>& has_content) const;
 
  private:
   std::vector<std::size_t> candidates(const std::filesystem::path& path,
@@ -55,6 +50,7 @@ class SetSources {
   std::map<std::size_t, SetSource> sources_;  ///< by the index of the clip
   std::multimap<std::uintmax_t, std::size_t> by_bytes_;
   std::multimap<std::string, std::size_t> by_name_;  ///< the sources that have a hash
+  std::map<std::string, std::size_t> by_hash_;
   std::map<std::filesystem::path, std::optional<std::size_t>> folders_of_images_;
 };
 

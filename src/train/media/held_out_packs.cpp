@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -34,26 +35,36 @@ struct PackedClip {
   fs::path pack, source;
   std::uintmax_t bytes = 0;                  ///< 0 if only the file name is known
   std::optional<std::string> relative = {};  ///< the name in its dataset, if the pack records it
+  std::string hash = {};                     ///< of its content, if the pack records it
   std::optional<data::HeldOutClip> held_out = {};
 
   fs::path name() const { return pack / source.filename(); }
 };
 
+/// The file names of a pack's clips that have one size.
+struct ClipsOfOneSize {
+  std::set<std::string> all;
+  std::set<std::string> unidentified;  ///< those that have no hash, and whose file is gone
+};
+
 struct PackSources {
   std::vector<PackedClip> clips;
-  std::map<fs::path, std::set<std::string>> hashes;  ///< of each pack's clips, if it records them
-  /// The file names of the clips, by their pack and size.
-  std::map<std::pair<fs::path, std::uintmax_t>, std::set<std::string>> names;
-
-  const std::set<std::string>& same_size(const PackedClip& clip) const {
-    return names.at({clip.pack, clip.bytes});
-  }
+  /// The hashes of all files from which each pack was cut, if it records them.
+  std::map<fs::path, std::set<std::string>> inputs;
+  std::map<std::pair<fs::path, std::uintmax_t>, ClipsOfOneSize> by_size;  ///< by pack and size
+  std::set<std::string> guessed;  ///< the clips that `guess_is_copy` could not be sure of
 };
+
+bool source_exists(const PackedClip& clip) {
+  std::error_code error;
+  return fs::exists(clip.source, error);
+}
 
 PackSources read_pack_sources(const fs::path& dataset) {
   PackSources sources;
   std::map<fs::path, data::PackedClips> packs;
   std::map<fs::path, data::PackedNames> names;
+  std::map<fs::path, data::PackedHashes> hashes;
   std::set<fs::path> unrecorded;
   for (const fs::path& path : data::packed_shards(dataset)) {
     const fs::path pack = path.parent_path();
@@ -61,8 +72,9 @@ PackSources read_pack_sources(const fs::path& dataset) {
       failure_of([&] {
         packs[pack] = data::recorded_clips(pack);
         names[pack] = data::recorded_names(pack);
+        hashes[pack] = data::recorded_hashes(pack);
         for (const std::string& record : data::recorded_inputs(pack)) {
-          sources.hashes[pack].insert(record.substr(record.find('/') + 1));
+          sources.inputs[pack].insert(record.substr(record.find('/') + 1));
         }
       });
       if (packs[pack].empty()) unrecorded.insert(pack);
@@ -75,26 +87,58 @@ PackSources read_pack_sources(const fs::path& dataset) {
   }
   for (const auto& [pack, clips] : packs) {
     for (const auto& [path, bytes] : clips) {
-      sources.clips.push_back({pack, path, bytes});
-      sources.names[{pack, bytes}].insert(utf8_name(fs::path(path).filename()));
-      if (names[pack].contains(path)) sources.clips.back().relative = names[pack][path];
+      PackedClip& clip = sources.clips.emplace_back(PackedClip{pack, path, bytes});
+      if (names[pack].contains(path)) clip.relative = names[pack][path];
+      clip.hash = hashes[pack][path];
+      ClipsOfOneSize& same_size = sources.by_size[{pack, bytes}];
+      const std::string name = utf8_name(clip.source.filename());
+      same_size.all.insert(name);
+      if (clip.hash.empty() && !source_exists(clip)) same_size.unidentified.insert(name);
     }
   }
   return sources;
 }
 
+/// Guesses whether `clip`, whose file is gone, had the content `hash` of the file `name`. Packs of
+/// releases 0.8.0 to 0.16.0 list the hashes of their inputs, but not which clip had which.
+/// Uncompressed clips often have equal sizes, so a clip of that name rules the others out.
+bool guess_is_copy(PackSources& sources, const PackedClip& clip, const std::string& name,
+                   const std::string& hash) {
+  if (!sources.inputs.at(clip.pack).contains(hash)) return false;
+  const ClipsOfOneSize& same_size = sources.by_size.at({clip.pack, clip.bytes});
+  const bool is_copy = utf8_name(clip.source.filename()) == name || !same_size.all.contains(name);
+  if (!is_copy || same_size.unidentified.size() > 1) sources.guessed.insert(clip.name());
+  return is_copy;
+}
+
 /// Whether `held`, which has as many bytes as `clip`, is that clip or an exact copy of it.
-bool is_same_clip(const PackSources& sources, const PackedClip& clip, const InputIdentity& held) {
-  if (std::error_code error; fs::exists(clip.source, error)) {
+bool is_same_clip(PackSources& sources, const PackedClip& clip, const InputIdentity& held) {
+  if (!clip.hash.empty()) return clip.hash == held.content();
+  if (source_exists(clip)) {
+    std::error_code error;
     return fs::equivalent(clip.source, held.path(), error) ||
            InputIdentity(clip.source, media::is_image_file).content() == held.content();
   }
-  const auto hashes = sources.hashes.find(clip.pack);
-  const std::string name = utf8_name(clip.source.filename());
-  const std::string wanted = utf8_name(held.path().filename());
-  if (hashes == sources.hashes.end()) return name == wanted;
-  return data::may_be_copy(name, wanted, sources.same_size(clip)) &&
-         hashes->second.contains(held.content());
+  const std::string name = utf8_name(held.path().filename());
+  if (!sources.inputs.contains(clip.pack)) return utf8_name(clip.source.filename()) == name;
+  return guess_is_copy(sources, clip, name, held.content());
+}
+
+/// Returns the index of a test clip that `oasis-data pack --whole` made from `clip`.
+std::optional<std::size_t> test_clip_made_from(PackSources& sources, const PackedClip& clip,
+                                               data::SetSources& of_tests) {
+  if (const auto twin = of_tests.with_hash(clip.hash)) return twin;
+  // A photo may be one frame of a source, which its own hash does not show.
+  if ((clip.hash.empty() || media::is_image_file(clip.source)) && source_exists(clip)) {
+    return of_tests.made_from(clip.source);
+  }
+  std::function<bool(const data::SetSource&)> has_content;
+  if (!clip.hash.empty() || sources.inputs.contains(clip.pack)) {
+    has_content = [&](const data::SetSource& source) {
+      return clip.hash.empty() && guess_is_copy(sources, clip, source.file_name, source.hash);
+    };
+  }
+  return of_tests.made_from(clip.source, clip.bytes, has_content);
 }
 
 /// Marks the packed clips that are among `held`, the clips of the configuration `key`.
@@ -136,18 +180,9 @@ void hold_out_set(PackSources& sources, const std::vector<fs::path>& held, const
 void hold_out_sources(PackSources& sources, const std::vector<fs::path>& test_clips,
                       bool allows_trial, const Warn& warn) {
   data::SetSources of_tests(test_clips);
-  const std::set<std::string> unknown;
   std::map<PackedClip*, std::size_t> twins;
   for (PackedClip& clip : sources.clips) {
-    const auto hashes = sources.hashes.find(clip.pack);
-    std::error_code error;
-    const auto twin =
-        fs::exists(clip.source, error)
-            ? of_tests.made_from(clip.source)
-            : of_tests.made_from(clip.source, clip.bytes,
-                                 hashes == sources.hashes.end() ? unknown : hashes->second,
-                                 sources.same_size(clip));
-    if (twin) twins[&clip] = *twin;
+    if (const auto twin = test_clip_made_from(sources, clip, of_tests)) twins[&clip] = *twin;
   }
   if (allows_trial && !twins.empty() && twins.size() == sources.clips.size()) {
     warn(data::names_training_clips(data::kTestSetsKey));
@@ -213,6 +248,13 @@ HeldOutOfPacks hold_out_of_packs(const TrainConfig& config, const Warn& warn) {
   const std::vector<fs::path> test_clips = with_test_clips({}, config).test_clips;
   hold_out_set(sources, test_clips, data::kTestSetsKey, warn);
   hold_out_sources(sources, test_clips, /*allows_trial=*/data.check_content == false, warn);
+  if (!sources.guessed.empty()) {
+    warn(fmt::format(
+        "a validation or test clip is among packed clips of equal size, and their pack does not "
+        "record which one it is: {}. The choice goes by file name, so a renamed clip may be "
+        "trained on: pack the videos again into a new folder",
+        short_list({sources.guessed.begin(), sources.guessed.end()}, 3)));
+  }
 
   std::map<fs::path, fs::path> kept;
   for (const PackedClip& clip : sources.clips) {

@@ -149,16 +149,20 @@ void record_sources(const std::filesystem::path& folder, const TrainConfig& conf
   const auto clips = inputs.empty() ? index_training_set(config).clips : std::vector<data::Clip>();
   data::PackedClips sampled;
   data::PackedNames names;
+  std::map<std::string, InputIdentity> hq_inputs;
   for (std::size_t n = 0; n < std::min(samples, clips.size()); ++n) {
     const data::Clip& clip = clips[data::clip_of_sample(n, clips.size(), config.seed)];
     const std::string path = clip.path.parent_path() / utf8_name(clip.path.filename());
     sampled.emplace(path, total_bytes(clip.path));
     names[path] = clip.relative;
-    inputs.emplace_back(clip.path, media::is_image_file);
+    hq_inputs[path] = inputs.emplace_back(clip.path, media::is_image_file);
     if (clip.lq) inputs.emplace_back(clip.lq->path, media::is_image_file);
   }
   data::require_same_inputs(folder, inputs, config.data.threads);
-  if (adds && !sampled.empty()) data::record_clips(folder, sampled, names);
+  if (!adds || sampled.empty()) return;
+  data::PackedHashes hashes;
+  for (const auto& [path, input] : hq_inputs) hashes[path] = input.content();
+  data::record_clips(folder, sampled, names, hashes);
 }
 
 /// Of a file all that it says, wherever it lies.

@@ -134,15 +134,53 @@ TEST_F(HeldOutTests, TheSourcesOfAPackedSetAreLeftOutUnderAnyName) {
               ::testing::HasSubstr("or set data.check_content=false"));
 }
 
-TEST_F(HeldOutTests, APackWithoutItsSourcesKeepsOtherClipsOfTheSameSize) {
-  make_clip("raw/a.y4m", "-i test/GT/a.mkv -frames:v 2 -pix_fmt yuv420p");
-  make_clip("raw/b.y4m", "-i test/GT/a.mkv -frames:v 2 -pix_fmt yuv420p -vf negate");
-  ASSERT_EQ(file_size(folder_ / "raw/a.y4m"), file_size(folder_ / "raw/b.y4m"));
-  write_packed(folder_ / "packed", load("raw"), 2);
-  ASSERT_EQ(shell("mkdir held && mv raw/a.y4m held && rm -r raw"), 0);
-  ASSERT_EQ(write_whole_clips(folder_ / "set", load("held"), {}), 0);
-  EXPECT_EQ(trained("packed", {key("evaluation.datasets", "set")}), Names{"b.y4m"});
-  EXPECT_EQ(trained("packed", {key("data.validation", "held")}), Names{"b.y4m"});
+/// A pack of two clips of equal size, and a copy of it as releases up to 0.16.0 wrote it.
+class PackOfEqualSizes : public HeldOutTests {
+ protected:
+  void SetUp() override {
+    make_clip("raw/a.y4m", "-i test/GT/a.mkv -frames:v 2 -pix_fmt yuv420p");
+    make_clip("raw/b.y4m", "-i test/GT/a.mkv -frames:v 2 -pix_fmt yuv420p -vf negate");
+    ASSERT_EQ(file_size(folder_ / "raw/a.y4m"), file_size(folder_ / "raw/b.y4m"));
+    write_packed(folder_ / "packed", load("raw"), 2);
+    copy(folder_ / "packed", folder_ / "older");
+    auto record = read_json(folder_ / "older/samples.json");
+    record.erase("hashes");
+    write_file("older/samples.json", record.dump());
+  }
+
+  /// Expects that `pack` trains only on `clip`, with held/ as validation clips or as a test set's
+  /// sources.
+  void expect_trained(const std::string& pack, const std::string& clip, bool warns) {
+    ASSERT_EQ(write_whole_clips(folder_ / "set", load("held"), {}), 0);
+    for (const auto& held : {key("evaluation.datasets", "set"), key("data.validation", "held")}) {
+      SCOPED_TRACE(held);
+      EXPECT_EQ(trained(pack, {held}), Names{clip});
+      EXPECT_EQ(warnings_.find("does not record which") != std::string::npos, warns) << warnings_;
+    }
+  }
+};
+
+TEST_F(PackOfEqualSizes, ARenamedClipIsHeldOutByItsHash) {
+  ASSERT_EQ(shell("mkdir held && mv raw/a.y4m held/b.y4m && rm -r raw"), 0);
+  expect_trained("packed", "b.y4m", /*warns=*/false);
+}
+
+TEST_F(PackOfEqualSizes, SourcesThatWereRenumberedSinceDoNotCount) {
+  ASSERT_EQ(shell("mkdir held && mv raw/a.y4m held && mv raw/b.y4m raw/a.y4m"), 0);
+  expect_trained("packed", "b.y4m", /*warns=*/false);
+}
+
+TEST_F(PackOfEqualSizes, AnOlderPackGoesByNameAndWarnsIfThatIsAGuess) {
+  ASSERT_EQ(shell("mkdir held && mv raw/a.y4m held"), 0);
+  expect_trained("older", "b.y4m", /*warns=*/false);
+  remove_all(folder_ / "raw");
+  expect_trained("older", "b.y4m", /*warns=*/true);
+}
+
+TEST_F(PackOfEqualSizes, AnOlderPackWarnsIfANamesakeHidesTheClip) {
+  ASSERT_EQ(shell("mkdir held && mv raw/a.y4m held/b.y4m"), 0);
+  trained("older", {key("data.validation", "held")});
+  EXPECT_THAT(warnings_, ::testing::HasSubstr("older/a.y4m. The choice goes by file name"));
 }
 
 TEST_F(HeldOutTests, AnExcludedNameMatchesOnlyWithinTheDatasetOfAPack) {
