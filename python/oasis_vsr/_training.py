@@ -77,11 +77,23 @@ def is_training() -> bool:
 
 
 def read_script() -> bytes:
-    """Returns the source of the program that Python runs, or nothing if it has no file, as in a notebook."""
+    """Returns the source of the program that Python runs, or nothing if it has no file, as in a notebook.
+
+    The file is read only once, since later edits do not change the running code. The text is kept in the program's
+    own namespace, which IPython's `%run` and debuggers renew when they run the file again.
+    """
+    program = vars(sys.modules["__main__"])
     try:
-        return Path(getattr(sys.modules["__main__"], "__file__", None) or os.devnull).read_bytes()
+        file = Path(program.get("__file__") or os.devnull).absolute()
+        texts: dict[Path, bytes] = program.setdefault("__oasis_scripts__", {})
+        if file not in texts:
+            texts[file] = file.read_bytes() if file.is_file() else b""
     except OSError:
         return b""
+    return texts[file]
+
+
+read_script()  # The user may edit the file before the first run starts.
 
 
 @contextlib.contextmanager

@@ -8,6 +8,7 @@ import signal
 import sys
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+from types import ModuleType
 from typing import Any, NoReturn
 
 import pytest
@@ -16,7 +17,7 @@ from torch import Tensor
 
 import oasis_vsr as ov
 from habits import Gan, backbone
-from small_run import SHORT, logged, train, weights, write_pipeline, write_test_set
+from small_run import SHORT, logged, run_script, train, weights, write_pipeline, write_test_set
 from support import ROOT, run
 from test_losses import Judge, l1
 
@@ -57,12 +58,30 @@ def test_a_folder_with_a_checkpoint_is_resumed_only_on_request() -> None:
     assert weights() == before
 
 
+def begin_script(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
+    """Makes paper.py with this text the running program, as IPython's `%run` does."""
+    Path("paper.py").write_text(text)
+    program = ModuleType("__main__")
+    program.__file__ = "paper.py"
+    monkeypatch.setitem(sys.modules, "__main__", program)
+
+
+def test_a_run_keeps_the_text_that_its_process_began_with() -> None:
+    script = """
+import pathlib, oasis_vsr as ov
+pathlib.Path(__file__).write_text("edited")
+ov.train_main()
+"""
+    Path("paper.py").write_text(script)
+    done = run_script("paper.py", "--set=train.steps=1")
+    assert Path("run/script.py").read_text() == script, done.stderr
+
+
 def test_a_run_keeps_the_script_of_each_step_outside_its_models(monkeypatch: pytest.MonkeyPatch) -> None:
     def go(text: str, steps: int, resume: bool = True) -> None:
-        Path("paper.py").write_text(text)
+        begin_script(monkeypatch, text)
         train(f"train.steps={steps}", resume=resume)
 
-    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
     Path("run").mkdir()
     Path("run/script.py").write_text("the user's")
     go("first", 1)
@@ -86,10 +105,9 @@ def test_a_run_keeps_the_script_of_each_step_outside_its_models(monkeypatch: pyt
 
 
 def test_a_table_marks_seeds_that_had_other_losses_or_another_script(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
     test_set = write_test_set()
     for seed, (text, has_loss) in enumerate([("first", False), ("first", False), ("first", True), ("edited", False)]):
-        Path("paper.py").write_text(text)
+        begin_script(monkeypatch, text)
         losses = (lambda _: {"mean": lambda inputs: inputs.video.mean()}) if has_loss else None
         train(test_set, "train.steps=1", f"seed={seed}", f"output=run{seed}", losses=losses)
     for other, mark in (("run1", ""), ("run2", "custom losses"), ("run3", "script.py")):
