@@ -111,8 +111,27 @@ class Ablate(ProgramTest):
         self.assertRegex(done.stdout, r"\nset +scored +[\d.]+ ± ")
         self.assertEqual(done.stderr.count("1 clip left out of training"), 4)
 
-        first, second = sorted(self.folder.rglob("seed?/last"))
-        (first / "script.py").write_text("# an earlier version\n")
-        (second / "script.py").write_text((self.folder / "train.py").read_text())
-        done = self.script(*arguments)
-        self.assertEqual((done.returncode, done.stderr.count("the script has changed")), (0, 1), done.stderr)
+    def test_an_edited_script_is_refused_until_the_user_vouches_for_it(self) -> None:
+        script, copy = self.folder / "train.py", self.folder / "out/study-script.py"
+        arguments = "ablation/mini/baseline", "--program", "train.py"
+        start = "import os, sys\ntrains = '--resume' in sys.argv\n"
+        end = "os.execv('bin/oasis-train', sys.argv)\n"
+        script.write_text(start + "if trains: sys.exit(7)\n" + end)
+        self.assertEqual(self.ablate(*arguments).returncode, 7)  # This leaves no work to protect.
+
+        script.write_text(start + "if 'seed=0' in sys.argv: print('# an edit', file=open(__file__, 'a'), flush=True)\n" + end)
+        refused = self.ablate(*arguments)
+        self.assertEqual(refused.returncode, 1, refused.stderr)
+        self.assertIn("train.py has changed since it trained the runs in out", refused.stderr)
+        self.assertEqual([run.parent.name for run in self.folder.glob("out/*/*/last")], ["seed0"])
+        subprocess.run(refused.stderr.splitlines()[-1], shell=True, cwd=self.folder, check=True)
+        self.assertEqual(self.ablate(*arguments).returncode, 0)
+        self.assertIn("pass that script as --program", self.ablate(arguments[0]).stderr)
+
+        # Up to version 0.16, only the runs had copies.
+        earlier = copy.rename(self.folder / "out/baseline/seed1/last/script.py")
+        text = script.read_text()
+        script.write_text(text + "# another edit\n")
+        self.assertIn(f"{earlier.relative_to(self.folder)} is the earlier text", self.ablate(*arguments).stderr)
+        script.write_text(text)
+        self.assertEqual(self.ablate(*arguments).returncode, 0)
