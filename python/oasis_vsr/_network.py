@@ -11,6 +11,17 @@ from torch.utils.hooks import RemovableHandle
 from ._adapter import Instance
 from ._library import StrPath, call, check_tensors, tied_to
 
+_MODULE_STATE = vars(nn.Module())
+# The dictionaries in which every module keeps its submodules, parameters, buffers and hooks.
+_TABLES = [name for name, value in _MODULE_STATE.items() if isinstance(value, dict)]
+# The attributes that a copy of a network creates for itself.
+_NOT_COPIED = {*_TABLES, "_native", "_shared", "_hook_warning", "_adapter", "_loaded"}
+
+
+def _entries(module: nn.Module) -> dict[tuple[str, Any], Any]:
+    """Returns a module's own submodules, parameters, buffers and hooks, by their table and key."""
+    return {(table, key): value for table in _TABLES for key, value in vars(module)[table].items()}
+
 
 class _HookWarning:
     """Warns once for a whole network, since tools such as torchinfo register a hook on every submodule."""
@@ -75,6 +86,7 @@ class Network(nn.Module):
         for parameter in self._adapter.frozen if self._adapter else ():
             parameter.requires_grad_(False)
         self.decoder.requires_grad_(not self._native.has_vae())
+        self._loaded = {name: _entries(module) for name, module in self.named_modules()}
 
     def forward(self, lq: Tensor) -> Tensor:
         """Upscales `[batch, 3, 4n+1, h, w]` in [-1, 1] to `[batch, 3, 4n+1, 4h, 4w]`, without clamping.
@@ -128,14 +140,33 @@ class Network(nn.Module):
         for name, module in self.named_modules():
             module.training = modes.get(name, self.training)
 
+    def _additions(self) -> dict[str, tuple[dict[tuple[str, Any], Any], dict[str, Any]]]:
+        """Returns, for each module that was loaded, the `_entries` that were set since, and its attributes."""
+        additions = {}
+        for name, module in self.named_modules(remove_duplicate=False):
+            if (loaded := self._loaded.get(name)) is None:
+                continue
+            entries = {key: new for key, new in _entries(module).items() if key not in loaded or loaded[key] is not new}
+            state = nn.Module.__getstate__(module)  # type: ignore[no-untyped-call]
+            # An adapter's own attributes may hold activations, or functions that refer to the original.
+            if not isinstance(module, Network | Part):
+                state = {key: value for key, value in state.items() if key in _MODULE_STATE}
+            additions[name] = entries, {key: value for key, value in state.items() if key not in _NOT_COPIED}
+        return additions
+
     def __getstate__(self) -> dict[str, Any]:
-        """Supports `copy.deepcopy` and pickle. The copy reloads the model folder or checkpoint, which must exist."""
+        """Supports `copy.deepcopy` and pickle. The copy reloads the model folder or checkpoint, which must exist.
+
+        It keeps the layers, buffers, hooks and attributes that you have added. An adapter is constructed again, so its
+        plain attributes have the constructor's values.
+        """
         return {
             "folder": self._native.folder(),
-            "parameters": dict(self.named_parameters()),
-            "buffers": dict(self.named_buffers()),
+            "parameters": dict(self.named_parameters(remove_duplicate=False)),
+            "buffers": dict(self.named_buffers(remove_duplicate=False)),
             "training": self.training,
             "modes": self._modes(),
+            "additions": self._additions(),
         }
 
     def __setstate__(self, state: dict[str, Any]) -> None:
@@ -143,12 +174,27 @@ class Network(nn.Module):
         self.training = state["training"]
         modes = state.get("modes", {})  # A pickle of 0.15.0 has none.
         self._set_modes(modes)  # A change of mode may alter the weights, so it must precede their assignment.
-        for name, value in state["parameters"].items():
-            self._shared[name].data = value.data
-            self._shared[name].requires_grad_(value.requires_grad)
+        for name, (entries, attributes) in state.get("additions", {}).items():  # A pickle of 0.16.0 has none.
+            module = self.get_submodule(name)
+            vars(module).update(attributes)
+            for (table, key), value in entries.items():
+                vars(module).pop(key, None)  # A placeholder such as `self.head = None` would hide the entry.
+                vars(module)[table][key] = value
+        self._take_parameters(state["parameters"])
         for name, buffer in self.named_buffers():
             buffer.data = state["buffers"][name]
         self._set_modes(modes)  # This renews what `eval()` caches.
+
+    def _take_parameters(self, values: dict[str, Tensor]) -> None:
+        """Gives the parameters that C++ shares these values, and ties added layers to them as in the original."""
+        shared = {values[name]: tensor for name, tensor in self._shared.items()}
+        for value, tensor in shared.items():
+            tensor.data = value.data
+            tensor.requires_grad_(value.requires_grad)
+        for module in self.modules():
+            for key, parameter in list(module._parameters.items()):
+                if parameter in shared and shared[parameter] is not parameter:
+                    setattr(module, key, shared[parameter])
 
     def _share(self, name: str, tensor: Tensor) -> None:
         *path, leaf = name.split(".")

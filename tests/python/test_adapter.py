@@ -209,6 +209,31 @@ class Merging(ov.Adapter):
         return z_h + (self.base if self.is_merged else self.base + self.update)
 
 
+class Hooked(ov.Adapter):
+    """Has a hook of its own, and keeps an activation, which `copy.deepcopy` refuses."""
+
+    def __init__(self, _: Mapping[str, Any], dit: ov.DitSizes) -> None:
+        super().__init__()
+        self.layers = nn.Sequential(nn.Conv3d(dit.in_channels, dit.in_channels, 1))
+        self.layers.register_forward_hook(lambda _, __, output: setattr(self, "features", output / 2))
+        self.last: nn.Module | None = None
+
+    def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+        self.layers(z_l)
+        features: Tensor = vars(self)["features"]
+        return z_h + (features if self.last is None else self.last(features))
+
+
+def test_a_copy_keeps_what_was_added_to_the_adapter() -> None:
+    ov.register_adapter("hooked", Hooked)
+    network, lq = ov.load(train("adapter.name=hooked", "train.steps=1").model), torch.rand(1, 3, 5, 16, 16)
+    network.get_submodule("adapter").last = nn.PReLU()
+    network.get_submodule("adapter.layers").register_forward_pre_hook(lambda _, inputs: -inputs[0])
+    expected, twin = network(lq), copy.deepcopy(network)
+    network(1 - lq)
+    assert twin(lq).equal(expected)
+
+
 def test_an_adapter_may_merge_its_weights_in_evaluation_mode() -> None:
     ov.register_adapter("merging", Merging)
     settings = ["adapter.name=merging", "optimizer.adapter_lr=0.1", "optimizer.ema=0.9", "train.validate_every=1"]

@@ -2,8 +2,10 @@
 
 import copy
 import gc
+import pickle
 import shutil
 import weakref
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -65,10 +67,31 @@ def test_a_copy_has_the_weights_but_does_not_share_them() -> None:
     assert_close([network(LQ), twin(LQ)], [original, changed], rtol=0, atol=0)
 
 
-def test_a_network_with_an_added_submodule_can_be_copied() -> None:
-    network = ov.load("oasis-tiny")
-    network.criterion = torch.nn.L1Loss()
-    assert copy.deepcopy(network)(LQ).equal(network(LQ))
+class Extended(ov.Network):
+    def __init__(self, gain: float) -> None:
+        super().__init__("oasis-tiny")
+        self.gain, self.head = gain, torch.nn.Conv3d(3, 3, 1)
+        self.dit.register_buffer("offset", torch.tensor(0.25), persistent=False)
+        self.tied = torch.nn.ParameterList([next(self.dit.parameters())])
+        self.register_forward_hook(self.shift)
+
+    def shift(self, _: torch.nn.Module, __: object, output: torch.Tensor) -> torch.Tensor:
+        return output + self.dit.get_buffer("offset")
+
+    def forward(self, lq: torch.Tensor) -> torch.Tensor:
+        frames: torch.Tensor = self.gain * self.head(super().forward(lq))
+        return frames
+
+
+@pytest.mark.parametrize("duplicate", [copy.deepcopy, lambda x: pickle.loads(pickle.dumps(x))], ids=["copy", "pickle"])
+def test_a_copy_keeps_added_layers_buffers_and_hooks(duplicate: Callable[[Extended], Extended]) -> None:
+    network = Extended(0.5)
+    expected, twin = network(LQ), duplicate(duplicate(network))
+    assert list(twin.state_dict()) == list(network.state_dict())
+    assert twin.tied[0] is next(twin.dit.parameters())
+    for tensor in (*network.parameters(), *network.buffers()):
+        tensor.detach().zero_()
+    assert twin(LQ).equal(expected)
 
 
 def test_the_state_that_0_15_0_pickled_is_restored() -> None:
