@@ -67,6 +67,11 @@ if(OASIS_WITH_MEDIA)
   file(READ eval/iqa/helper.py text) # embedded, so that no installation can lack it or run another file
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/eval/iqa/helper_text.h @ONLY
        CONTENT "#pragma once\nnamespace oasis::eval {\ninline constexpr const char* kIqaHelperText = R\"py(@text@)py\";\n}\n")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS eval/fixed_pair.jpg)
+  file(READ eval/fixed_pair.jpg bytes HEX)
+  string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/eval/fixed_pair_bytes.h @ONLY
+       CONTENT "#pragma once\nnamespace oasis::eval {\ninline constexpr unsigned char kFixedPairJpeg[] = {@bytes@};\n}\n")
   oasis_library(eval TENSORS DEPS oasis_data oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
                 oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc opencv_video
                 GLUE EXCEPT frame_stream metrics/ewarp)

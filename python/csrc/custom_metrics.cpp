@@ -12,7 +12,7 @@ namespace oasis::python {
 namespace {
 
 void register_python_metric(const std::string& name, bool higher_is_better, bool needs_reference,
-                            bool pairs, const std::string& code_hash) {
+                            bool pairs) {
   const auto factory = [name](c10::Device device) -> eval::MetricFunction {
     call_python("build_metric", {name, device});
     return [name](const at::Tensor& output, const at::Tensor& reference) {
@@ -22,7 +22,7 @@ void register_python_metric(const std::string& name, bool higher_is_better, bool
   };
   eval::unregister_metric(name);
   read_argument("name", [&] {
-    eval::register_metric(name, factory, {higher_is_better, needs_reference, pairs}, code_hash);
+    eval::register_metric(name, factory, {higher_is_better, needs_reference, pairs});
   });
 }
 
@@ -30,8 +30,7 @@ void register_python_metric(const std::string& name, bool higher_is_better, bool
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.def(
-      "register_metric(str name, bool higher_is_better, bool needs_reference, bool pairs, "
-      "str code_hash) -> ()",
+      "register_metric(str name, bool higher_is_better, bool needs_reference, bool pairs) -> ()",
       &register_python_metric);
 }
 

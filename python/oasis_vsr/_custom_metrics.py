@@ -12,7 +12,6 @@ from torch import Tensor, nn
 
 from ._library import callback
 from ._losses import seed_generators
-from ._source_hash import registration_hash
 from .metrics import _loaded
 
 # What the user has registered, and the functions that were built from it, by name in lower case.
@@ -37,7 +36,7 @@ def register_metric(
     """
     if not callable(metric):
         raise TypeError(f"metric must be a function or a class, not {type(metric).__name__}")
-    torch.ops.oasis.register_metric(name, higher_is_better, needs_reference, pairs, registration_hash(metric))
+    torch.ops.oasis.register_metric(name, higher_is_better, needs_reference, pairs)
     _DEFINITIONS[name.lower()] = metric
     _FUNCTIONS.pop(name.lower(), None)
     _loaded.cache_clear()

@@ -10,6 +10,10 @@
 
 namespace oasis::eval {
 
+std::string missing_score_note(const MetricInfo& column, const std::string& reason) {
+  return fmt::format("{} not computed: {}", column.label, reason);
+}
+
 ClipMeters::ClipMeters(const std::vector<Metric>& metrics, ClipResult& result) : result_(result) {
   for (const Metric& metric : metrics) {
     if (metric.needs_reference && result.reference.empty()) continue;
@@ -59,8 +63,7 @@ void ClipMeters::for_each(const std::function<void(Entry&)>& step) {
         result_.per_frame.erase(column.key);
         result_.scores.erase(column.key);
       }
-      result_.notes.push_back(
-          fmt::format("{} not computed: {}", columns.front().label, outcome.reason));
+      result_.notes.push_back(missing_score_note(columns.front(), outcome.reason));
       if (outcome.is_failure()) log::error("{}: {}", result_.name, result_.notes.back());
       if (outcome.kind > outcome_.kind) outcome_ = outcome;
     }

@@ -3,12 +3,16 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
 
 namespace oasis::eval {
+
+/// The note of a clip that has no score in `column`. It ends with `reason`.
+std::string missing_score_note(const MetricInfo& column, const std::string& reason);
 
 /// Calls the meters of one clip together. A meter that throws is dropped, with a note in the
 /// result, and the others continue. Only a signal or a `RegisteredMetricError` ends them all.

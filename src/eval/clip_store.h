@@ -30,8 +30,7 @@ class ClipStore {
 };
 
 /// Everything that a clip's result depends on: the files' names, sizes and times, the protocol, the
-/// metrics with the hashes of their weights and code, the frames, the device and the scoring
-/// version.
+/// metrics with the hashes of their weights, the frames, the device and the scoring version.
 std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
                      const std::string& weights);
 

@@ -361,7 +361,7 @@ SeedComparison compare(std::vector<EvaluationResult> results, bool allows_other_
   SeedComparison comparison;
   std::vector<std::string>& notes = comparison.notes = notes_on(results);
   omit_incomparable_metrics(results, notes);
-  note_other_code(results, notes);
+  note_unknown_definitions(results, notes);
   const std::vector<bool> has_other_frames = find_other_frames(results, allows_other_frames, notes);
   note_metrics(results, notes);
   CommonClips common = find_common_clips(results);

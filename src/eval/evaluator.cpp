@@ -19,6 +19,7 @@
 #include "core/gpu_memory.h"
 #include "eval/clip_done.h"
 #include "eval/clip_evaluation.h"
+#include "eval/clip_meters.h"
 #include "eval/clip_pictures.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
@@ -27,6 +28,7 @@
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
 #include "eval/pair_check.h"
+#include "eval/registered_metric.h"
 #include "eval/results_json.h"
 #include "eval/weights.h"
 #include "media/identify_input.h"
@@ -96,8 +98,42 @@ void note_infinite_psnr(const std::vector<Metric>& metrics, const SettingNames& 
   }
 }
 
-std::string cache_key(const ClipPair& pair, const EvaluationOptions& options,
-                      const std::string& weights) {
+std::vector<Metric> registered_among(std::vector<Metric> metrics) {
+  std::erase_if(metrics,
+                [](const Metric& metric) { return !metric.columns.front().is_registered; });
+  return metrics;
+}
+
+/// Returns the part of `clip` that may be cached. The scores of `registered` metrics may not,
+/// because their code and the files that it reads can change unnoticed.
+ClipResult cacheable_part(ClipResult clip, const std::vector<Metric>& registered) {
+  for (const Metric& metric : registered) {
+    const MetricInfo& column = metric.columns.front();
+    clip.scores.erase(column.key);
+    clip.per_frame.erase(column.key);
+    std::erase_if(clip.notes, [&](const std::string& note) {
+      return note.starts_with(missing_score_note(column, /*reason=*/""));
+    });
+  }
+  return clip;
+}
+
+/// Adds the scores of the `registered` metrics to a `clip` from the cache.
+MetricOutcome add_registered_scores(const ClipPair& pair, EvaluationOptions options,
+                                    const std::vector<Metric>& registered, ClipResult& clip) {
+  options.pictures = false;
+  ScoredClip fresh = evaluate_clip(pair, options, registered);
+  clip.scores.merge(fresh.result.scores);
+  clip.per_frame.merge(fresh.result.per_frame);
+  for (const std::string& note : fresh.result.notes) {
+    if (std::ranges::count(clip.notes, note) > 0) continue;
+    log::info("{}: {}", pair.name, clip.notes.emplace_back(note));
+  }
+  return fresh.outcome;
+}
+
+std::string cache_key(const ClipPair& pair, EvaluationOptions options, const std::string& weights) {
+  for (const std::string& name : registered_metrics()) std::erase(options.metrics, name);
   const int matrix = shared_matrix(pair, stream_options(options));
   return clip_key(pair, options, weights) + pairing_key(pair) +
          (matrix == 0 ? "" : fmt::format("matrix {}\n", matrix));
@@ -145,9 +181,14 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
         if (kept) kept->pictures = {};
       }
       const auto warn_later = std::back_inserter(evaluation.result.warnings);
+      const std::vector<Metric> registered = registered_among(metrics);
       if (kept) {
         std::ranges::copy(check_pair(pair, options, *kept).warnings, warn_later);
-        log::info("{}: already done", pair.name);
+        log::info("{}: already done{}", pair.name,
+                  registered.empty() ? "" : ", except for your own metrics");
+        if (!registered.empty()) {
+          record_outcome(add_registered_scores(pair, options, registered, *kept), evaluation);
+        }
         ++evaluation.reused;
         note_infinite_psnr(metrics, options.names, *kept);
         return *kept;
@@ -156,7 +197,7 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
                 pair.reference.empty() ? "no reference" : pair.reference.string());
       auto [result, outcome, warnings] = evaluate_clip(pair, options, metrics);
       std::ranges::copy(warnings, warn_later);
-      if (!outcome.is_failure()) store.save(result, key);
+      if (!outcome.is_failure()) store.save(cacheable_part(result, registered), key);
       record_outcome(outcome, evaluation);
       note_infinite_psnr(metrics, options.names, result);
       for (const auto& note : result.notes) log::info("{}: {}", pair.name, note);
@@ -295,8 +336,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   }
   result.versions = weights.hashes();
   if (!iqa.version().empty()) result.versions["pyiqa"] = iqa.version();
-  std::string hashes = fmt::format("weights {}", fmt::join(result.versions, " "));
-  for (const MetricInfo& column : result.metrics) hashes += column.code_hash;
+  const std::string hashes = fmt::format("weights {}", fmt::join(result.versions, " "));
   result.versions.insert(
       {{"oasis", version()}, {"torch", torch_version()}, {"opencv", CV_VERSION}});
 
@@ -313,6 +353,10 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
                 clip.frames, scores_line(result, clip));
     }
     clip_done();
+  }
+  // This comes after the clips, so that a metric which adapts to its first input adapts to them.
+  for (MetricInfo& column : result.metrics) {
+    if (column.is_registered) column.fixed_value = value_on_fixed_pair(column.key);
   }
   if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
   report_warnings(result.warnings);

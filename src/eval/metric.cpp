@@ -138,7 +138,7 @@ bool is_builtin_name(const std::string& name) {
 
 bool affects(const ProtocolLine& line, const MetricInfo& column) {
   // A registered metric gets the same frames as those of IQA-PyTorch, whatever its name is.
-  return line.affects(column.code_hash.empty() ? column.key : std::string(kIqaPrefix));
+  return line.affects(column.is_registered ? std::string(kIqaPrefix) : column.key);
 }
 
 std::vector<std::string> select_metrics(const std::string& list, const std::string& option,

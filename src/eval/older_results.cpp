@@ -111,4 +111,10 @@ void add_fields_to_older_result(nlohmann::ordered_json& result, const std::files
   result["is_deflickered"] = has_video && was_deflickered(model, file);
 }
 
+void mark_older_registered_metrics(nlohmann::ordered_json& result) {
+  for (auto& metric : result.at("metrics")) {
+    if (!metric.value("code_hash", "").empty()) metric["is_registered"] = true;
+  }
+}
+
 }  // namespace oasis::eval

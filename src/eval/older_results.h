@@ -9,4 +9,7 @@ namespace oasis::eval {
 /// This adds today's fields to such a `result`, which was read from `file`.
 void add_fields_to_older_result(nlohmann::ordered_json& result, const std::filesystem::path& file);
 
+/// Release 0.16.0 marked a registered metric by a hash of its code. This gives it today's mark.
+void mark_older_registered_metrics(nlohmann::ordered_json& result);
+
 }  // namespace oasis::eval

@@ -18,13 +18,13 @@
 #include <utility>
 
 #include "config/words.h"
-#include "core/files/input_identity.h"
-#include "core/files/program_hash.h"
 #include "core/gpu_memory.h"
 #include "core/program.h"
+#include "eval/fixed_pair.h"
 #include "eval/frame_stream.h"
 #include "eval/metric_failure.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::eval {
 namespace {
@@ -33,10 +33,10 @@ struct MetricEntry {
   std::string key, label;
   MetricFactory factory;
   MetricOptions options;
-  std::string code_hash;  ///< empty if the code is part of the program
   /// The factory's latest result, and its device.
   MetricFunction function = {};
   std::optional<c10::Device> device = {};
+  std::optional<double> fixed_value = {};  ///< empty until it is first needed
 };
 
 struct MetricRegistry {
@@ -55,6 +55,13 @@ std::shared_ptr<MetricEntry> find_metric_entry(const std::string& key) {
     if (entry->key == key) return entry;
   }
   return nullptr;
+}
+
+std::shared_ptr<MetricEntry> registered_entry(const std::string& key) {
+  const std::lock_guard lock(metric_registry().mutex);
+  std::shared_ptr<MetricEntry> entry = find_metric_entry(key);
+  if (!entry) throw Error(fmt::format("unknown metric {}", key));
+  return entry;
 }
 
 /// The surroundings in which a user's code runs. Its random numbers depend only on `seed`, and do
@@ -153,14 +160,24 @@ void build_metric(MetricEntry& entry, c10::Device device) {
   entry.device = device;
 }
 
+double measure_fixed_pair(const std::shared_ptr<const MetricEntry>& entry) try {
+  RegisteredMeter meter(entry, entry->device.value(), /*border=*/0);
+  ClipResult result;
+  result.name = "the fixed pair";
+  for (const FramePair& pair : fixed_pair()) meter.add(pair, result);
+  meter.finish(result);
+  const double value = result.scores.at(entry->key);
+  return std::isfinite(value) ? value : NAN;
+} catch (const std::exception& error) {
+  const MetricOutcome outcome = classify_failure(error);
+  log::info("{} has no value on a fixed pair of 256x256 frames, so edits of it go unnoticed: {}",
+            entry->key, outcome.reason.substr(0, outcome.reason.find('\n')));
+  return NAN;
+}
+
 }  // namespace
 
 void register_metric(const std::string& name, MetricFactory factory, const MetricOptions& options) {
-  register_metric(name, std::move(factory), options, /*code_hash=*/"");
-}
-
-void register_metric(const std::string& name, MetricFactory factory, const MetricOptions& options,
-                     const std::string& code_hash) {
   const auto refuse = [&name](const char* reason) {
     throw Error(ExitCode::usage, fmt::format("cannot register the metric '{}': {}", name, reason));
   };
@@ -173,8 +190,8 @@ void register_metric(const std::string& name, MetricFactory factory, const Metri
   if (is_builtin_name(key)) refuse("a built-in metric uses this name; choose another one");
   const std::lock_guard lock(metric_registry().mutex);
   if (find_metric_entry(key)) refuse("it is registered already; choose another name");
-  metric_registry().entries.push_back(std::make_shared<MetricEntry>(
-      MetricEntry{key, name, std::move(factory), options, code_hash}));
+  metric_registry().entries.push_back(
+      std::make_shared<MetricEntry>(MetricEntry{key, name, std::move(factory), options}));
 }
 
 void unregister_metric(const std::string& name) {
@@ -190,30 +207,31 @@ std::vector<std::string> registered_metrics() {
 }
 
 Metric registered_metric(const std::string& key, const Protocol& protocol) {
-  const std::lock_guard lock(metric_registry().mutex);
-  const std::shared_ptr<MetricEntry> entry = find_metric_entry(key);
-  if (!entry) throw Error(fmt::format("unknown metric {}", key));
+  const std::shared_ptr<MetricEntry> entry = registered_entry(key);
   const MetricOptions& options = entry->options;
-  const std::string code = entry->code_hash.empty() ? program_hash() : entry->code_hash;
   Metric metric;
   metric.name = key;
   metric.usual = false;
   metric.needs_reference = options.needs_reference;
-  metric.columns = {
-      {.key = key,
-       .label = entry->label,
-       .unit = "",
-       .definition = fmt::format("the user's own metric; mean over {}frames",
-                                 options.pairs ? "pairs of consecutive " : ""),
-       .higher_is_better = options.higher_is_better,
-       .code_hash = short_hash(fmt::format("{} {} {} {}", code, options.higher_is_better,
-                                           options.needs_reference, options.pairs))}};
+  metric.columns = {{.key = key,
+                     .label = entry->label,
+                     .unit = "",
+                     .definition = fmt::format("the user's own metric; mean over {}frames",
+                                               options.pairs ? "pairs of consecutive " : ""),
+                     .higher_is_better = options.higher_is_better,
+                     .is_registered = true}};
   const std::int64_t border = options.needs_reference ? protocol.border : 0;
   metric.load = [entry, border](const auto& /*files*/, c10::Device device) -> MakeMeter {
     build_metric(*entry, device);
     return [=](std::int64_t) { return std::make_unique<RegisteredMeter>(entry, device, border); };
   };
   return metric;
+}
+
+double value_on_fixed_pair(const std::string& key) {
+  const std::shared_ptr<MetricEntry> entry = registered_entry(key);
+  if (!entry->fixed_value) entry->fixed_value = measure_fixed_pair(entry);
+  return *entry->fixed_value;
 }
 
 }  // namespace oasis::eval

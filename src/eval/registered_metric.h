@@ -9,10 +9,6 @@
 // Metrics that a user's program adds with `register_metric`.
 namespace oasis::eval {
 
-/// Registers a metric whose code is not part of the program. `code_hash` identifies that code.
-void register_metric(const std::string& name, MetricFactory factory, const MetricOptions& options,
-                     const std::string& code_hash);
-
 /// Frees the name of a registered metric. Any other name is ignored.
 void unregister_metric(const std::string& name);
 
@@ -21,5 +17,9 @@ std::vector<std::string> registered_metrics();
 
 /// Describes the metric `key`. Throws `oasis::Error` if it is not registered.
 Metric registered_metric(const std::string& key, const Protocol& protocol);
+
+/// Returns the value of the metric `key` on `fixed_pair()`, or NaN if it throws there or is not
+/// finite. The metric has been loaded, and only the first call after its registration runs it.
+double value_on_fixed_pair(const std::string& key);
 
 }  // namespace oasis::eval

@@ -33,7 +33,8 @@ static void from_json(const Json& json, EvaluationResult& result);
     const Type nlohmann_json_default_obj{};                                                    \
     NLOHMANN_JSON_EXPAND(NLOHMANN_JSON_PASTE(NLOHMANN_JSON_FROM_WITH_DEFAULT, __VA_ARGS__))    \
   }
-OASIS_JSON_FIELDS(MetricInfo, key, label, unit, definition, higher_is_better, decimals, code_hash)
+OASIS_JSON_FIELDS(MetricInfo, key, label, unit, definition, higher_is_better, decimals,
+                  is_registered, fixed_value)
 OASIS_JSON_FIELDS(MissingMetric, key, reason)
 OASIS_JSON_FIELDS(PublishedRow, method, set, values, warnings, source)
 OASIS_JSON_FIELDS(Picture, uri, width, height)
@@ -70,6 +71,9 @@ Json result_json(const EvaluationResult& result, bool with_pictures) {
   json["step"] = result.step ? Json(*result.step) : Json();
   json["is_downscaled"] = result.is_downscaled ? Json(*result.is_downscaled) : Json();
   json.update(Json(result));
+  for (Json& metric : json["metrics"]) {
+    if (metric["is_registered"] == false) metric.erase("fixed_value");
+  }
   for (Json& clip : json["clips"]) {
     if (!clip["error"].get_ref<const std::string&>().empty()) {
       clip = {{"name", clip["name"]},
@@ -89,6 +93,9 @@ Json result_json(const EvaluationResult& result, bool with_pictures) {
 // The inverse of `result_json`.
 EvaluationResult result_from(Json& json) {
   read_numbers(json.at("means"));
+  for (Json& metric : json.at("metrics")) {
+    if (metric.contains("fixed_value")) read_numbers(metric["fixed_value"]);
+  }
   for (Json& row : json.at("published")) read_numbers(row.at("values"));
   for (Json& clip : json.at("clips")) {
     for (const char* numbers :
@@ -225,6 +232,7 @@ EvaluationResult read_results(const std::filesystem::path& file) {
                   fmt::format("{} is not a results file of oasis-eval --json", file.string()));
     }
     if (!json.contains("settings")) add_fields_to_older_result(json, file);
+    mark_older_registered_metrics(json);
     EvaluationResult result = result_from(json);
     if (json.contains("mean_clips")) return result;
     // Releases up to 0.9.0 did not count the clips of a mean, and took pyiqa's wrong direction of

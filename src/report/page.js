@@ -424,8 +424,8 @@
       const rows = metrics.map((metric) => {
         const curves = clips.map((clip) => (clip.results[0].per_frame?.[metric.key] ?? []).map(number));
         // Where less is better and values have both signs, what counts is the distance from 0.
-        // That does not hold for a user's own metric, which has a code hash.
-        const deviations = !metric.higher_is_better && !metric.code_hash &&
+        // That does not hold for a user's own metric.
+        const deviations = !metric.higher_is_better && !metric.is_registered &&
           curves.some((curve) => curve.some((value) => value < 0));
         const rank = (value) => deviations ? Math.abs(value) : metric.higher_is_better ? -value : value;
         const places = curves.flatMap((curve, i) => curve.map((value, frame) =>

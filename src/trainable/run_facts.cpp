@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/metric_value.h"
+
 namespace oasis::train {
 
 bool ValidationSet::matches(const ValidationSet& other) const {
@@ -19,16 +21,18 @@ double ModelScore::value(const std::string& name) const {
   return (name == "psnr" || name == "ssim" ? 1 : -1) * merits.at(name);
 }
 
-std::string ModelScore::code_hash(const std::string& name) const {
-  return code_hashes.contains(name) ? code_hashes.at(name) : "";
+double ModelScore::fixed_value(const std::string& name) const {
+  return fixed_values.contains(name) ? fixed_values.at(name) : NAN;
 }
 
 bool ModelScore::is_comparable(const ModelScore& other, const std::string& name) const {
-  if (!set.matches(other.set)) return false;
-  if (code_hash(name) == other.code_hash(name)) return true;
-  if (!bicubic_values.contains(name) || !other.bicubic_values.contains(name)) return false;
-  const double own = bicubic_values.at(name);
-  return std::abs(own - other.bicubic_values.at(name)) <= 1e-4 * std::abs(own);
+  // This is positive if higher is better, and negative if lower is better.
+  const auto direction = [&name](const ModelScore& score) {
+    return score.values.contains(name) ? score.values.at(name) * score.merit(name) : 0;
+  };
+  const bool is_reversed = direction(*this) * direction(other) < 0;
+  return set.matches(other.set) && !is_reversed &&
+         !metric_values_differ(fixed_value(name), other.fixed_value(name));
 }
 
 ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
@@ -68,9 +72,7 @@ void to_json(nlohmann::ordered_json& json, const ModelScore& score) {
   if (score.set.identity.empty()) return;
   json["set_identity"] = score.set.identity;
   json["values"] = score.values;
-  if (score.code_hashes.empty()) return;
-  json["code_hashes"] = score.code_hashes;
-  json["bicubic_values"] = score.bicubic_values;
+  if (!score.fixed_values.empty()) json["fixed_values"] = score.fixed_values;
 }
 
 void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
@@ -85,8 +87,10 @@ void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
   score.weight = number(json.at("weight"));
   score.set = {number(json.at("bicubic_psnr")), number(json.at("bicubic_sharpness")),
                json.value("set_identity", "")};
-  if (json.contains("code_hashes")) json.at("code_hashes").get_to(score.code_hashes);
-  if (json.contains("bicubic_values")) json.at("bicubic_values").get_to(score.bicubic_values);
+  if (json.contains("fixed_values")) {
+    for (const auto& item : json.at("fixed_values").items())
+      score.fixed_values[item.key()] = number(item.value());
+  }
   if (!json.contains("values")) return;
   for (const auto& item : json.at("values").items())
     score.values[item.key()] = number(item.value());

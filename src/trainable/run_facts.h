@@ -40,16 +40,14 @@ struct ModelScore {
   /// The scores with their usual sign, keyed by "SET/METRIC". Set only for test sets from the
   /// configuration's `evaluation` section; `merits` then has keys of that form too.
   std::map<std::string, double> values = {};
-  /// For those keys of `values` whose metric a user has registered, the hash of its code.
-  std::map<std::string, std::string> code_hashes = {};
-  /// For the same keys, the finite scores of bicubic upscaling, signed like `merits`.
-  std::map<std::string, double> bicubic_values = {};
+  /// For each metric that a user has registered, by the same keys, its value on one fixed pair of
+  /// frames, which tells its definitions apart.
+  std::map<std::string, double> fixed_values = {};
 
-  /// Returns the hash of the metric `name`, or an empty string if it is not a user's.
-  std::string code_hash(const std::string& name) const;
-  /// Whether both have measured the metric `name` on the same set, and in the same way. Most
-  /// edits of a script leave its metric as it is, so other code counts as the same if it gives
-  /// bicubic the same score.
+  /// Returns the entry of `fixed_values`, or NaN if there is none.
+  double fixed_value(const std::string& name) const;
+  /// Whether both have measured the metric `name` on the same set, and nothing shows that its
+  /// definition or direction has changed in between.
   bool is_comparable(const ModelScore& other, const std::string& name) const;
 
   /// Returns the score of the metric `name` with its usual sign, so LPIPS is positive.

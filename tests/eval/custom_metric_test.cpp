@@ -2,6 +2,7 @@
 #include <ATen/TensorOperators.h>
 #include <gmock/gmock.h>
 
+#include <cmath>
 #include <exception>
 #include <stdexcept>
 
@@ -41,6 +42,22 @@ class CustomMetric : public StoredRuns {
     cropped.protocol.border = 1;
     return cropped;
   }
+  /// Registers `function` as "mine", in place of an earlier one.
+  static void define(const MetricFunction& function) {
+    unregister_metric("mine");
+    register_metric("mine", always(function), {});
+  }
+  static MetricFunction distance_times(double factor) {
+    return [factor](const auto& a, const auto& b) { return factor * distance(a, b).abs(); };
+  }
+  /// Compares the results of two definitions of "mine", each scored beside PSNR.
+  StudySet compare_definitions(const MetricFunction& first, const MetricFunction& second) {
+    for (const auto& [file, function] : {std::pair{"a.json", first}, {"b.json", second}}) {
+      define(function);
+      write_file(file, to_json(score(options("psnr,mine")).result));
+    }
+    return study({{"a", "a.json"}, {"b", "b.json"}}).sets.front();
+  }
 };
 
 TEST_F(CustomMetric, GetsItsOwnFramesOrPairsOfThem) {
@@ -63,17 +80,65 @@ TEST_F(CustomMetric, GetsItsOwnFramesOrPairsOfThem) {
   EXPECT_NEAR(clip.scores["rise"], 0.4, 1e-6);
 }
 
-TEST_F(CustomMetric, ScoresAreReusedUntilItsCodeChanges) {
-  const auto reused_with = [this](const char* code_hash) {
-    unregister_metric("distance");
-    register_metric("distance", always(distance), {}, code_hash);
-    EvaluationOptions cached = options("distance");
-    cached.clips = folder_ / "cache";
-    return score(cached).reused;
-  };
-  EXPECT_EQ(reused_with("first"), 0);
-  EXPECT_EQ(reused_with("first"), 1);
-  EXPECT_EQ(reused_with("second"), 0);
+TEST_F(CustomMetric, OnlyTheBuiltInScoresAreCached) {
+  double factor = 1;
+  define([&](const auto& a, const auto& b) { return factor * distance(a, b); });
+  EvaluationOptions cached = without_border("psnr,mine");
+  cached.clips = folder_ / "cache";
+  const ClipResult first = score_one(cached);
+  factor = 3;
+  const Evaluation second = score(cached);
+  const ClipResult& clip = second.result.clips.front();
+  EXPECT_EQ(second.reused, 1);
+  EXPECT_EQ(clip.per_frame.at("psnr_rgb"), first.per_frame.at("psnr_rgb"));
+  EXPECT_NEAR(clip.scores.at("mine"), 1, 1e-4);
+  EXPECT_THAT(clip.per_frame.at("mine"), Pointwise(DoubleNear(1e-6), {0.0, 0.6, 2.4}));
+  cached.metrics = {"psnr_rgb"};
+  EXPECT_EQ(score(cached).reused, 1);
+}
+
+TEST_F(CustomMetric, TheNoteOnAMissingScoreIsNotCached) {
+  EvaluationOptions cached = options("psnr");
+  cached.metrics.emplace_back("mine");
+  cached.clips = folder_ / "cache";
+  for (const double factor : {std::nan(""), 1.0, std::nan("")}) {
+    define(distance_times(factor));
+    EXPECT_EQ(score_one(cached).notes.size(), std::isnan(factor) ? 1U : 0U);
+  }
+}
+
+// Results of all releases are compared by such values, so these must not change.
+TEST_F(CustomMetric, ItsValueOnTheFixedPairIsComputedOnce) {
+  int calls = 0;
+  define([&](const at::Tensor& output, const at::Tensor& reference) {
+    calls += output.size(3) == 256 ? 1 : 0;
+    return 255 * (output - reference).select(1, 0).mean();
+  });
+  for (const EvaluationOptions& asked : {options("mine"), without_border("mine")}) {
+    EXPECT_NEAR(score(asked).result.metrics.front().fixed_value, -10.1098, 1e-3);
+  }
+  EXPECT_EQ(calls, 2) << "one for each frame";
+}
+
+TEST_F(CustomMetric, ATableOmitsItIfThatValueDiffers) {
+  const StudySet same = compare_definitions(distance_times(255), distance_times(255.1));
+  EXPECT_TRUE(same.methods.front().means.contains("mine"));
+  EXPECT_THAT(same.notes, testing::Each(Not(HasSubstr("mine"))));
+  const StudySet other = compare_definitions(distance_times(255), distance_times(256));
+  EXPECT_THAT(other.methods.front().means, testing::ElementsAre(testing::Key("psnr_rgb")));
+  EXPECT_THAT(other.notes, testing::Contains(HasSubstr("mine is omitted, since its definitions")));
+}
+
+TEST_F(CustomMetric, ATableKeepsItWithANoteIfThatValueIsUnknown) {
+  for (const bool throws : {false, true}) {
+    const auto only_small_frames = [throws](const at::Tensor& output, const at::Tensor&) {
+      if (throws && output.size(3) > 16) throw std::runtime_error("too large");
+      return output.new_full({1}, output.size(3) > 16 ? NAN : 7);
+    };
+    const StudySet set = compare_definitions(distance_times(1), only_small_frames);
+    EXPECT_EQ(set.methods.back().means.at("mine"), 7);
+    EXPECT_THAT(set.notes, testing::Contains(HasSubstr("the results of b lack its value")));
+  }
 }
 
 TEST_F(CustomMetric, ItsExceptionEndsTheEvaluationButNaNOnlyLosesTheScore) {
@@ -113,9 +178,10 @@ TEST_F(CustomMetric, AProgramWithoutItsCodeComparesItsScores) {
                             bool higher_is_better = false) {
     unregister_metric("psnr_y_gap");
     const auto constant = [value](const at::Tensor& output, const at::Tensor&) {
-      return output.new_full({1}, value);
+      return output.new_full({1},
+                             output.size(3) == 256 ? 1 : value);  // The fixed pair has that size.
     };
-    register_metric("PSNR_Y_gap", always(constant), {higher_is_better}, /*code_hash=*/method);
+    register_metric("PSNR_Y_gap", always(constant), {higher_is_better});
     EvaluationOptions asked = options("colour_drift,psnr_y_gap");
     asked.method = method;
     asked.protocol.border = border;
@@ -131,7 +197,6 @@ TEST_F(CustomMetric, AProgramWithoutItsCodeComparesItsScores) {
   ASSERT_EQ(run("--compare a.json b.json --metrics psnr_y_gap --table t.md"), 0) << said();
   EXPECT_THAT(read_file("t.md"), testing::ContainsRegex(R"(gap ↓ .*0\.5000.*\*\*0\.2500\*\*)"));
   EXPECT_THAT(read_file("t.md"), Not(HasSubstr("drift")));
-  EXPECT_THAT(said(), HasSubstr("different versions"));
 
   write("cropped", 0.25, 1);
   write("reversed", 0.25, 0, /*higher_is_better=*/true);

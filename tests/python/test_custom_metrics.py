@@ -1,8 +1,8 @@
 """Metrics that are written in Python, in a run's evaluation and in the table."""
 
 import json
+import math
 import random
-import runpy
 import sys
 from functools import partial
 from pathlib import Path
@@ -114,40 +114,44 @@ def test_an_exception_ends_the_run_with_its_type_and_traceback(method: str) -> N
     assert raised.traceback[-1].name == "fail"
 
 
+def train_with_level(steps: int, level: float, *more: str, fixed: float | None = None, up: bool = True) -> None:
+    """Trains up to `steps` with a metric that gives the test set `level`, and the fixed pair `fixed` or the same."""
+    ov.register_metric("level", lambda x, _: fixed if fixed and x.shape[3] == 256 else level, higher_is_better=up)
+    settings = "evaluation={datasets: [set], metrics: [level]}", "train.best_metric=set/level", f"train.steps={steps}"
+    train(*settings, *more, resume=True)
+
+
+def stored_level(file: str) -> Any:
+    return json.loads(Path("run/evaluation", file).read_text())["means"]["level"]
+
+
 @pytest.mark.filterwarnings("ignore:nothing was trained")
-def test_a_resumed_run_scores_again_after_the_file_of_its_metric_has_changed() -> None:
-    settings = write_test_set(), "evaluation.metrics=[level]", "train.best_metric=set/level", "train.steps=1"
-    calls: list[Tensor] = []
-
-    def scores_with(value: object, up: bool = True) -> tuple[float, float]:
-        Path("level.py").write_text(f"def level(output, reference):\n    calls.append(output)\n    return {value}\n")
-        ov.register_metric("level", runpy.run_path("level.py", {"calls": calls})["level"], higher_is_better=up)
-        calls.clear()
-        train(*settings, resume=True)
-        bicubic = json.loads(Path("run/evaluation/bicubic/set.json").read_text())
-        return logged("evaluation/set/level")[1], bicubic["means"]["level"]
-
-    assert scores_with(2) == (2, 2)
-    assert scores_with(2) == (2, 2)
-    assert not calls
-    assert scores_with("2  # the same metric") == (2, 2)
-    assert calls
-    assert not list(Path("run").glob("best-before-*"))
-    assert scores_with(1) == (1, 1)
-    assert best_score()["values"] == {"set/level": 1}
-    scores_with("1  # a distance", up=False)
-    assert best_score()["merits"]["set/level"] == -1
+def test_a_finished_run_keeps_the_scores_of_an_edited_metric() -> None:
+    write_test_set()
+    train_with_level(1, 2)
+    train_with_level(1, 3)
+    assert logged("evaluation/set/level") == {0: 2, 1: 2}
+    assert stored_level("set.json") == stored_level("bicubic/set.json") == 2
+    assert best_score()["values"]["set/level"] == 2
 
 
-def test_a_table_omits_a_metric_whose_definition_differs_between_runs() -> None:
-    settings = write_test_set(), "evaluation.metrics=[psnr, level]", "train.steps=1"
-    for name, value in {"first": "2", "same": "2  # with a comment", "scaled": "3"}.items():
-        Path("level.py").write_text(f"def level(output, reference):\n    return {value}\n")
-        ov.register_metric("level", runpy.run_path("level.py")["level"], higher_is_better=True)
-        train(*settings, f"output={name}")
-    for other in ("same", "scaled"):
-        run("oasis-eval", "--compare", "first", other, "--table", "table.csv")
-        assert ("level" in Path("table.csv").read_text(encoding="utf-8")) == (other == "same")
+def test_the_best_model_stays_until_the_value_or_direction_of_its_metric_changes(
+    capfd: pytest.CaptureFixture[str],
+) -> None:
+    write_test_set()
+    train_with_level(1, 2)
+    train_with_level(2, 1.9999)
+    assert best_score()["step"] == 1
+    assert "the metric of" not in capfd.readouterr().err
+    train_with_level(3, 1)
+    assert best_score()["step"] == 3
+    assert stored_level("bicubic/set.json") == 1
+    assert "the metric of set/level has changed" in capfd.readouterr().err
+    train_with_level(4, 1, up=False)
+    assert best_score()["step"] == 4
+    train_with_level(5, 9, fixed=math.nan, up=False)
+    assert best_score()["step"] == 4
+    assert "it is unknown whether the metric of set/level has changed" in capfd.readouterr().err
 
 
 def test_a_metric_may_use_the_flags_of_cudnn_as_pyiqa_does() -> None:
@@ -177,13 +181,3 @@ def test_an_instance_is_put_in_evaluation_mode_and_one_of_torchmetrics_keeps_no_
     monkeypatch.setitem(sys.modules, "torchmetrics", SimpleNamespace(Metric=Metric))
     ov.register_metric("kept", Metric(), higher_is_better=True, needs_reference=False)
     assert ov.metrics.Metric("kept")(torch.zeros(3, 3, 8, 8)) == 1
-
-
-@pytest.mark.parametrize("metric", ["partial(draw, {})", "random.Random({}).gauss"])
-def test_the_arguments_of_a_metric_count_as_code(metric: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    hashes = []
-    monkeypatch.setattr(torch.ops.oasis, "register_metric", lambda *arguments: hashes.append(arguments[-1]))
-    for factor in (1, 1, 2):
-        Path("paper.py").write_text(f"ov.register_metric('scaled', {metric.format(factor)}, higher_is_better=True)")
-        runpy.run_path("paper.py", globals())
-    assert hashes[0] == hashes[1] != hashes[2]

@@ -38,6 +38,8 @@ def test_a_run_resumes_with_its_adapter_dataset_metric_and_script() -> None:
     said = shell(f"'{sys.executable}' edited.py train --config scored.yaml --resume {ON_CPU}")
     assert "changed since step 2: train.steps: 2 -> 4\n" in said
     assert "evaluation/set/mae went from 53.1667 to " in said
+    assert "it is unknown whether the metric of set/mae has changed" in said
+    assert not list(Path("scored").glob("best-before-*"))
     assert Path("scored/script-before-2.py").read_text() == stored_script
     # The scores are those of the EMA, so the last ones also check its warm-up.
     for name in ("loss", "evaluation/"):
@@ -57,7 +59,7 @@ def test_a_model_with_a_python_adapter_gives_its_frames() -> None:
 
 def test_the_scores_of_a_registered_metric_are_compared_without_its_script() -> None:
     copy_release("ca552086")
-    methods = json.loads(run("oasis-eval", "--compare", "scored", "--json"))["methods"]
+    methods = json.loads(run("oasis-eval", "--compare", "scored", "--metrics", "mae", "--json"))["methods"]
     assert {method["method"]: method["means"]["mae"] for method in methods} == {"scored": 46.6692, "bicubic": 16.6234}
 
 

@@ -15,6 +15,9 @@ namespace oasis::eval {
 /// The function runs without gradients, and may change its frames in place. The default random
 /// generators are seeded with the frame's index before each call, and restored after it. An
 /// exception ends the evaluation, and also a training run, unless it reports a lack of memory.
+///
+/// Once per process, it is also called on a built-in pair of 256x256 frames. Results store that
+/// value, so that scores of different definitions are not compared. An exception there is ignored.
 using MetricFunction =
     std::function<at::Tensor(const at::Tensor& output, const at::Tensor& reference)>;
 

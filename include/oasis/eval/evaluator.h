@@ -70,7 +70,7 @@ struct EvaluationOptions {
 struct Evaluation {
   EvaluationResult result;
   bool wrong_weights = false;  ///< a weight file was there and is not what it should be
-  int reused = 0;              ///< clips taken from an earlier run
+  int reused = 0;              ///< clips whose built-in scores are from an earlier run
   /// `out_of_memory` or `failed` if a score is missing that another run may get. The affected clips
   /// are not cached.
   ExitCode failure = ExitCode::done;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cmath>
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -20,8 +21,10 @@ struct MetricInfo {
   std::string definition;  ///< one line: colour space, range, network, source
   bool higher_is_better = true;
   int decimals = 4;
-  /// A hash of a registered metric's code and options. It is empty for all other metrics.
-  std::string code_hash = {};
+  bool is_registered = false;  ///< A program has added it with `register_metric`.
+  /// A registered metric's value on one fixed pair of frames, which tells its definitions apart.
+  /// It is NaN if it is unknown.
+  double fixed_value = NAN;
 };
 
 /// A metric that could not be computed, and why: "needs alex.pth in --weights".

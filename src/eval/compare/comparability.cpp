@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "core/metric_value.h"
 #include "eval/display_text.h"
 #include "eval/means.h"
 #include "eval/metric.h"
@@ -21,20 +22,13 @@
 namespace oasis::eval {
 namespace {
 
-/// The key of `EvaluationResult::versions` under which `MetricDefinitions` notes a score.
-std::string bicubic_key(const MetricInfo& column) { return "bicubic " + column.key; }
-
 /// Returns the protocol's choices that affect `column`, and one for each weight file.
 std::vector<ProtocolLine> settings_of(const EvaluationResult& result, const MetricInfo& column) {
   static const std::vector<Metric> metrics = all_metrics({});
   std::vector<ProtocolLine> lines = protocol_lines(result.settings);
   std::erase_if(lines, [&](const ProtocolLine& line) { return !affects(line, column); });
-  if (!column.code_hash.empty()) {
+  if (column.is_registered) {
     lines.push_back({"higher_is_better", fmt::to_string(column.higher_is_better)});
-  }
-  if (const auto score = result.versions.find(bicubic_key(column));
-      score != result.versions.end()) {
-    lines.push_back({"its score for bicubic", score->second});
   }
   for (const Metric& metric : metrics) {
     if (std::ranges::count(metric.columns, column.key, &MetricInfo::key) == 0) continue;
@@ -66,6 +60,25 @@ std::map<std::string, std::string> find_conflicts(const std::vector<EvaluationRe
     }
   }
   return conflicts;
+}
+
+/// Describes, by metric key, how the definitions of a registered metric differ in `results`.
+std::map<std::string, std::string> find_other_definitions(
+    const std::vector<EvaluationResult>& results) {
+  std::map<std::string, std::pair<double, std::string>> first_seen;  // value and method, by key
+  std::map<std::string, std::string> differences;
+  for (const EvaluationResult& result : results) {
+    for (const MetricInfo& metric : result.metrics) {
+      if (std::isnan(metric.fixed_value)) continue;
+      const auto& [value, method] =
+          first_seen.try_emplace(metric.key, metric.fixed_value, result.method).first->second;
+      if (!metric_values_differ(value, metric.fixed_value)) continue;
+      differences[metric.key] = fmt::format(
+          "on the same fixed frames, it gave {:.6g} when {} was scored, but {:.6g} when {} was",
+          value, method, metric.fixed_value, result.method);
+    }
+  }
+  return differences;
 }
 
 /// The part of a clip that was scored.
@@ -132,18 +145,25 @@ bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b) {
   const std::vector both = {a, b};
   std::vector<std::string> notes;
   find_other_frames(both, /*is_allowed=*/true, notes);
-  return notes.empty() && find_conflicts(both).empty();
+  return notes.empty() && find_conflicts(both).empty() && find_other_definitions(both).empty();
 }
 
 void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                                std::vector<std::string>& notes) {
-  const std::map<std::string, std::string> conflicts = find_conflicts(results);
-  if (conflicts.empty()) return;
+  std::map<std::string, std::string> conflicts = find_conflicts(results);
+  const char* const remedy =
+      conflicts.empty() ? "version of that metric" : "--protocol and options";
   std::vector<std::string> reasons;
   reasons.reserve(conflicts.size());
   for (const auto& [key, conflict] : conflicts) {
     reasons.push_back(fmt::format("{} is omitted, since its settings differ: {}", key, conflict));
   }
+  for (const auto& [key, difference] : find_other_definitions(results)) {
+    if (!conflicts.emplace(key, difference).second) continue;
+    reasons.push_back(
+        fmt::format("{} is omitted, since its definitions differ: {}", key, difference));
+  }
+  if (conflicts.empty()) return;
   const auto is_omitted = [&](const auto& entry) { return conflicts.contains(entry.first); };
   std::set<std::string> kept;
   bool is_any_shared = false;
@@ -162,42 +182,29 @@ void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
   if (!is_any_shared) {
     throw Error(ExitCode::usage,
                 fmt::format("no metric is comparable: {}. Score the methods with the same "
-                            "--protocol and options, or give one method's clips to --compare",
-                            reasons.front()));
+                            "{}, or give one method's clips to --compare",
+                            reasons.front(), remedy));
   }
   notes.insert(notes.end(), reasons.begin(), reasons.end());
 }
 
-void MetricDefinitions::identify(EvaluationResult& result, const EvaluationResult& bicubic) {
-  for (const MetricInfo& metric : result.metrics) {
-    const auto same = std::ranges::find(bicubic.metrics, metric.key, &MetricInfo::key);
-    if (metric.code_hash.empty() || same == bicubic.metrics.end() ||
-        same->code_hash != metric.code_hash || !bicubic.means.contains(metric.key)) {
-      continue;
-    }
-    const double own = bicubic.means.at(metric.key);
-    const auto& [hash, first] = first_.try_emplace(metric.key, metric.code_hash, own).first->second;
-    // Devices round differently, and a protocol may round to four decimals.
-    const bool differs =
-        hash != metric.code_hash && std::abs(own - first) > 1e-3 * std::abs(first) + 2e-4;
-    result.versions[bicubic_key(metric)] = fmt::format("{:.6g}", differs ? own : first);
-  }
-}
-
-void note_other_code(const std::vector<EvaluationResult>& results,
-                     std::vector<std::string>& notes) {
-  std::map<std::string, std::pair<std::string, std::string>> first_seen;  // hash and method, by key
-  std::set<std::string> noted;
+void note_unknown_definitions(const std::vector<EvaluationResult>& results,
+                              std::vector<std::string>& notes) {
+  std::map<std::string, int> counts;
+  std::map<std::string, std::string> unknown;  // the first such method, by key
   for (const EvaluationResult& result : results) {
     for (const MetricInfo& metric : result.metrics) {
-      const auto& [hash, method] =
-          first_seen.try_emplace(metric.key, metric.code_hash, result.method).first->second;
-      if (hash == metric.code_hash || !noted.insert(metric.key).second) continue;
-      notes.push_back(fmt::format(
-          "{} and {} got {} from different versions of the script or program that defines it: if "
-          "the metric itself has changed, score them again",
-          method, result.method, metric.key));
+      if (!metric.is_registered) continue;
+      ++counts[metric.key];
+      if (std::isnan(metric.fixed_value)) unknown.emplace(metric.key, result.method);
     }
+  }
+  for (const auto& [key, method] : unknown) {
+    if (counts[key] == 1) continue;
+    notes.push_back(fmt::format(
+        "it is unknown whether all methods have the same definition of {}, because the results of "
+        "{} lack its value on the fixed frames: if you have edited it, score them again",
+        key, method));
   }
 }
 

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "oasis/eval/results.h"
@@ -14,14 +12,15 @@ namespace oasis::eval {
 /// frames and crops of their common clips.
 bool is_scored_alike(const EvaluationResult& a, const EvaluationResult& b);
 
-/// Removes each metric that two of `results` scored with different settings or weights, and names
-/// it in `notes`. Throws `oasis::Error` (usage) if no metric is left.
+/// Removes each metric that two of `results` scored with different settings, weights or
+/// definitions, and names it in `notes`. Throws `oasis::Error` (usage) if no metric is left.
 void omit_incomparable_metrics(std::vector<EvaluationResult>& results,
                                std::vector<std::string>& notes);
 
-/// Names in `notes` each registered metric whose code differs between two of `results`. Such a
-/// metric is kept, because its file usually also holds the method, which is meant to differ.
-void note_other_code(const std::vector<EvaluationResult>& results, std::vector<std::string>& notes);
+/// Names in `notes` each registered metric that several of `results` have, if its value on the
+/// fixed pair of frames is unknown for one of them.
+void note_unknown_definitions(const std::vector<EvaluationResult>& results,
+                              std::vector<std::string>& notes);
 
 /// Returns for each result whether it covers less of some clip than another result does, or other
 /// frames of it, or has another reference or LQ input for it than an earlier result, and says so in
@@ -34,16 +33,5 @@ std::vector<bool> find_other_frames(const std::vector<EvaluationResult>& results
 std::vector<PublishedRow> comparable_rows(std::vector<PublishedRow> published,
                                           const std::vector<EvaluationResult>& scored,
                                           std::vector<std::string>& notes);
-
-/// Tells the definitions of a user's metric apart by the scores that they gave bicubic on one set.
-class MetricDefinitions {
- public:
-  /// Marks `result`, so that `omit_incomparable_metrics` omits a metric that had another definition
-  /// in an earlier call. `bicubic` is the baseline that the same run has stored.
-  void identify(EvaluationResult& result, const EvaluationResult& bicubic);
-
- private:
-  std::map<std::string, std::pair<std::string, double>> first_;  ///< code hash and score, by key
-};
 
 }  // namespace oasis::eval

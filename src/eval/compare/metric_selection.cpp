@@ -28,7 +28,7 @@ std::string metric_of_column(std::string key) {
 }
 
 std::string metric_of(const MetricInfo& column) {
-  return column.code_hash.empty() ? metric_of_column(column.key) : column.key;
+  return column.is_registered ? column.key : metric_of_column(column.key);
 }
 
 std::string metric_of(const MissingMetric& missing) {
@@ -42,7 +42,7 @@ std::vector<std::string> stored_custom_metrics(const std::vector<Source>& source
   for (const Source& source : sources) {
     for (const std::filesystem::path& file : source.files) {
       for (const MetricInfo& column : read_results(file).metrics) {
-        if (!column.code_hash.empty()) keys.insert(column.key);
+        if (column.is_registered) keys.insert(column.key);
       }
     }
   }

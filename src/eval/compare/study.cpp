@@ -206,7 +206,6 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
   std::vector<std::vector<std::string>> seeds;
   std::vector<std::string> notes = check_steps_of_seeds(sources, name);
   fs::path bicubic;
-  MetricDefinitions definitions;
   for (Source& source : sources) {
     if (!source.results.contains(name)) {
       notes.push_back(fmt::format("{} has no scores on this set", source.path.string()));
@@ -219,10 +218,6 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
     const fs::path stored = source.folder / train::kBicubicScores / (name + ".json");
     if (source.run.empty() || source.folder.empty() || !fs::exists(stored)) continue;
     if (bicubic.empty()) bicubic = stored;
-    const auto is_custom = [](const MetricInfo& metric) { return !metric.code_hash.empty(); };
-    if (std::ranges::any_of(results.back().metrics, is_custom)) {
-      definitions.identify(results.back(), read_results(stored));
-    }
   }
   if (std::ranges::count(sources, kBicubicMethod, &Source::label) > 0) bicubic.clear();
   if (!bicubic.empty()) {

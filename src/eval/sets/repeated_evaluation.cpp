@@ -133,7 +133,7 @@ void remove_empty_folders(const TestSet& set, const std::filesystem::path& folde
 std::string find_changed_score(const std::filesystem::path& file, const EvaluationResult& now) try {
   const EvaluationResult stored = read_results(file);
   for (const MetricInfo& metric : stored.metrics) {
-    if (stored.step != now.step || !metric.code_hash.empty()) continue;
+    if (stored.step != now.step || metric.is_registered) continue;
     if (!stored.means.contains(metric.key) || !now.means.contains(metric.key)) continue;
     const double before = stored.means.at(metric.key), after = now.means.at(metric.key);
     if (std::abs(after - before) <= 1e-3 * std::max(std::abs(before), 1.0)) continue;
@@ -357,16 +357,14 @@ std::vector<RepeatedEvaluation::Scores> RepeatedEvaluation::combine(const Round&
   return all;
 }
 
-std::optional<RepeatedEvaluation::Means> RepeatedEvaluation::stored_baseline(
-    const std::string& name, const Set& set) const try {
+std::optional<EvaluationResult> RepeatedEvaluation::stored_baseline(const std::string& name,
+                                                                    const Set& set) const try {
   EvaluationResult stored = read_results(job_.output / name / (set.name + ".json"));
   const auto is_stored = [&](const Metric& metric) {
-    const MetricInfo& column = metric.columns.front();
-    const auto found = std::ranges::find(stored.metrics, column.key, &MetricInfo::key);
-    return found != stored.metrics.end() && found->code_hash == column.code_hash;
+    return std::ranges::count(stored.metrics, metric.columns.front().key, &MetricInfo::key) > 0;
   };
   if (stored.versions[kSetIdentityKey] != set.identity) return std::nullopt;
-  return std::ranges::all_of(set.metrics, is_stored) ? std::optional(stored.means) : std::nullopt;
+  return std::ranges::all_of(set.metrics, is_stored) ? std::optional(stored) : std::nullopt;
 } catch (const Error&) {
   return std::nullopt;  // The file is missing or damaged, and the next round replaces it.
 }
@@ -393,6 +391,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
   }
   Scores scores;
   for (const MetricInfo& column : result.metrics) {
+    if (column.is_registered) scores.fixed_values[column.key] = column.fixed_value;
     const auto lacking = std::ranges::find_if(
         result.clips, [&](const ClipResult& clip) { return !clip.scores.contains(column.key); });
     if (lacking == result.clips.end()) {

@@ -62,6 +62,7 @@ class RepeatedEvaluation {
 
   struct Scores {
     Means means = {};
+    Means fixed_values = {};  ///< the `MetricInfo::fixed_value` of each registered metric
     Means paper = {};  ///< the row of the OASIS paper, if these scores are comparable with it
     std::string problem = {};       ///< why there are no means
     bool is_clip_at_fault = false;  ///< whether `problem` is that a clip cannot be read or scored
@@ -93,9 +94,9 @@ class RepeatedEvaluation {
   /// order of the processes.
   std::vector<Scores> combine(const Round& round, std::vector<Share> shares);
 
-  /// Reads the means that the baseline round `name` has stored. Returns nothing if they are
-  /// missing, lack a metric, or are from other clips, frames, protocol or metric code.
-  std::optional<Means> stored_baseline(const std::string& name, const Set& set) const;
+  /// Reads the results that the baseline round `name` has stored. Returns nothing if they are
+  /// missing, lack a metric, or are from other clips, frames or protocol.
+  std::optional<EvaluationResult> stored_baseline(const std::string& name, const Set& set) const;
 
  private:
   /// Returns the process of each clip, for each set of the round.

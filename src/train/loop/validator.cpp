@@ -21,6 +21,31 @@
 #include "trainable/stored_run.h"
 
 namespace oasis::train {
+namespace {
+
+/// Says which registered metrics of `score` have another definition than in the latest score of
+/// `history`. After a resume, it also names those for which this is unknown.
+void note_edited_metrics(const ScoreHistory& history, const ModelScore& score,
+                         bool is_after_resume) {
+  for (const auto& item : score.fixed_values) {
+    const std::string& name = item.first;
+    const auto lacks_value = [&name](const std::optional<ModelScore>& earlier) {
+      return earlier && earlier->values.contains(name) && std::isnan(earlier->fixed_value(name));
+    };
+    if (history.latest && !history.latest->is_comparable(score, name)) {
+      log::info("step {}: the metric of {} has changed, so its earlier scores are not comparable",
+                score.step, name);
+    } else if (is_after_resume &&
+               (lacks_value(history.start) || lacks_value(history.latest) || lacks_value(score))) {
+      log::info(
+          "step {}: it is unknown whether the metric of {} has changed, so its earlier scores "
+          "still count. If you have edited it, give it another name",
+          score.step, name);
+    }
+  }
+}
+
+}  // namespace
 
 Validator::Validator(const TrainConfig& config, Comm& comm, Checkpointer& checkpointer,
                      Validation validation, std::shared_ptr<TestSets> test_sets)
@@ -156,11 +181,10 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
           "step {}: the clips of {} or their settings have changed, so its earlier scores are not "
           "comparable",
           score.step, name);
-    } else if (history.latest && history.latest->values.contains(metric_) &&
-               !history.latest->is_comparable(score, metric_)) {
-      log::info("step {}: the metric of {} has changed, so its earlier scores are not comparable",
-                score.step, metric_);
+    } else if (history.latest) {
+      note_edited_metrics(history, score, /*is_after_resume=*/!recorded_sets_.contains(name));
     }
+    recorded_sets_.insert(name);
     history.add(score);
   }
 }

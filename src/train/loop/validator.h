@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "train/loop/checkpointer.h"
@@ -95,6 +96,7 @@ class Validator {
   std::string selecting_set_ = config_.best.set_score.substr(0, config_.best.set_score.find('/'));
   std::filesystem::path best_ = config_.output / "best";
   ValidationRecord record_;
+  std::set<std::string> recorded_sets_;  ///< the test sets that this process has scored
 };
 
 }  // namespace oasis::train

@@ -16,6 +16,7 @@
 #include "core/format_size.h"
 #include "core/gpu_memory.h"
 #include "core/interrupt.h"
+#include "core/metric_value.h"
 #include "core/precision.h"
 #include "core/progress.h"
 #include "core/quiet_work.h"
@@ -65,6 +66,11 @@ std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& conf
 /// Returns a score's name, "SET/METRIC", as `train.best_metric` spells it.
 std::string score_name(const EvaluatedSet& set, const std::string& key) {
   return utf8_name(set.name + "/" + key);
+}
+
+bool has_registered_metric(const EvaluatedSet& set) {
+  return std::ranges::any_of(
+      set.metrics, [](const eval::Metric& metric) { return metric.columns.front().is_registered; });
 }
 
 /// Returns the latest score of `set` if it is that of `step`, on the clips that the set has now.
@@ -247,10 +253,14 @@ std::span<const EvaluatedSet> RunEvaluation::reported_sets() const {
   return comm_.rank() == 0 ? evaluator_->sets() : std::span<const EvaluatedSet>();
 }
 
-std::vector<std::size_t> RunEvaluation::sets_without_bicubic() const {
+std::vector<std::size_t> RunEvaluation::sets_without_bicubic(
+    const std::vector<std::size_t>& about_to_be_scored) const {
   std::vector<std::size_t> indices;
   for (std::size_t i = 0; i < reported_sets().size(); ++i) {
-    if (!evaluator_->stored_baseline(kBicubicScores, reported_sets()[i])) indices.push_back(i);
+    const EvaluatedSet& set = reported_sets()[i];
+    const bool may_be_stale = std::ranges::count(about_to_be_scored, i) > 0 &&
+                              !has_new_bicubic_.contains(i) && has_registered_metric(set);
+    if (may_be_stale || !evaluator_->stored_baseline(kBicubicScores, set)) indices.push_back(i);
   }
   return indices;
 }
@@ -261,9 +271,7 @@ std::vector<std::size_t> RunEvaluation::unscored_sets(const ValidationRecord& re
   for (std::size_t i = 0; const EvaluatedSet& set : reported_sets()) {
     const std::optional<ModelScore> latest = score_at(record, set, step);
     const auto is_scored = [&](const eval::Metric& metric) {
-      const eval::MetricInfo& column = metric.columns.front();
-      const std::string name = score_name(set, column.key);
-      return latest && latest->merits.contains(name) && latest->code_hash(name) == column.code_hash;
+      return latest && latest->merits.contains(score_name(set, metric.columns.front().key));
     };
     if (!std::ranges::all_of(set.metrics, is_scored)) indices.push_back(i);
     ++i;
@@ -368,9 +376,13 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   const MakeUpscaler bicubic = [&] {
     return std::make_unique<model::BicubicModel>(loading_.device);
   };
-  std::optional<RoundScores> results = run(
-      {.name = kBicubicScores, .is_baseline = true, .sets = sets_without_bicubic()}, bicubic, step);
+  std::optional<RoundScores> results =
+      run({.name = kBicubicScores,
+           .is_baseline = true,
+           .sets = sets_without_bicubic(unscored_sets(record, step))},
+          bicubic, step);
   if (results) {
+    for (const auto& scored : *results) has_new_bicubic_.insert(scored.first);
     Evaluator::Round round{
         .name = fmt::format("step {}", step), .sets = unscored_sets(record, step), .step = step};
     // An adapter's code may have been edited since this step was first scored. Only the clips from
@@ -385,7 +397,6 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   for (const auto& [index, result] : results.value_or(RoundScores())) {
     const EvaluatedSet& set = reported_sets()[index];
     const Evaluator::Means& means = result.means;
-    const auto baseline = evaluator_->stored_baseline(kBicubicScores, set);
     ModelScore& score = scores[utf8_name(set.name)];
     score = {.step = step, .metric = best_metric_, .weight = 1, .set = {.identity = set.identity}};
     for (const eval::Metric& metric : set.metrics) {
@@ -394,14 +405,10 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
         const std::string name = score_name(set, column.key);
         const double value = score.values[name] = means.at(column.key);
         score.merits[name] = column.higher_is_better ? value : -value;
-        if (column.code_hash.empty()) continue;
-        score.code_hashes[name] = column.code_hash;
-        if (baseline && baseline->contains(column.key) && std::isfinite(baseline->at(column.key))) {
-          score.bicubic_values[name] =
-              (column.higher_is_better ? 1 : -1) * baseline->at(column.key);
-        }
       }
     }
+    for (const auto& [key, value] : result.fixed_values)
+      score.fixed_values[score_name(set, key)] = value;
     update_run_record(output_, [&set, &row = result.paper](RunRecord& run) {
       const std::string prefix = "evaluation/" + score_name(set, "");
       std::erase_if(run.paper, [&](const auto& item) { return item.first.starts_with(prefix); });
@@ -416,15 +423,19 @@ std::vector<std::string> RunEvaluation::compare_with_bicubic(const ValidationRec
   std::vector<std::string> lines;
   for (const EvaluatedSet& set : reported_sets()) {
     const std::optional<ModelScore> own = score_at(record, set, step);
-    const std::optional<Evaluator::Means> bicubic =
+    const std::optional<eval::EvaluationResult> bicubic =
         evaluator_->stored_baseline(kBicubicScores, set);
     if (!bicubic || !own) continue;
     std::map<std::string, std::vector<std::string>> by_outcome;
     for (const eval::Metric& metric : set.metrics) {
       const eval::MetricInfo& column = main_column(metric);
       const std::string name = score_name(set, column.key);
-      if (!own->values.contains(name) || !bicubic->contains(column.key)) continue;
-      const double change = own->values.at(name) - bicubic->at(column.key);
+      if (!own->values.contains(name) || !bicubic->means.contains(column.key)) continue;
+      const auto theirs = std::ranges::find(bicubic->metrics, column.key, &eval::MetricInfo::key);
+      if (theirs != bicubic->metrics.end() &&
+          metric_values_differ(theirs->fixed_value, own->fixed_value(name)))
+        continue;
+      const double change = own->values.at(name) - bicubic->means.at(column.key);
       const double gain = column.higher_is_better ? change : -change;
       const char* const unequal = gain > 0 ? "beats" : "trails";
       by_outcome[gain == 0 ? "equals" : unequal].push_back(

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -84,7 +85,10 @@ class RunEvaluation final : public TestSets {
                                  std::int64_t step);
   /// These two return the indices of sets on rank 0, and none on the other ranks.
   std::vector<std::size_t> unscored_sets(const ValidationRecord& record, std::int64_t step) const;
-  std::vector<std::size_t> sets_without_bicubic() const;
+  /// Bicubic's scores of a registered metric are not taken from an earlier process for the sets
+  /// that are `about_to_be_scored`, since the metric may have been edited.
+  std::vector<std::size_t> sets_without_bicubic(
+      const std::vector<std::size_t>& about_to_be_scored = {}) const;
   /// The test sets on rank 0; empty on the other ranks.
   std::span<const Evaluator::Set> reported_sets() const;
 
@@ -92,8 +96,9 @@ class RunEvaluation final : public TestSets {
   std::string best_metric_;
   bool has_adapter_;
   Comm comm_;
-  std::unique_ptr<Evaluator> evaluator_;  ///< null on a rank that cannot score
-  std::vector<int> scoring_ranks_;        ///< those of the latest evaluation
+  std::unique_ptr<Evaluator> evaluator_;   ///< null on a rank that cannot score
+  std::vector<int> scoring_ranks_;         ///< those of the latest evaluation
+  std::set<std::size_t> has_new_bicubic_;  ///< the sets on which this process has scored bicubic
   model::LoadOptions loading_;
   EvaluationNeeds needs_;
   std::optional<Evaluator::Plan> plan_;  ///< empty until `plan` has been called
