@@ -3,6 +3,7 @@
 import json
 import math
 import random
+import shutil
 import sys
 from functools import partial
 from pathlib import Path
@@ -15,7 +16,7 @@ import torch
 from torch import Tensor, nn
 
 import oasis_vsr as ov
-from small_run import logged, train, weights, write_test_set
+from small_run import logged, run_script, train, weights, write_test_set
 from support import read_clip, run, write_clip
 
 pytestmark = pytest.mark.usefixtures("training_inputs")
@@ -112,6 +113,38 @@ def test_an_exception_ends_the_run_with_its_type_and_traceback(method: str) -> N
     with pytest.raises(ZeroDivisionError, match="in my metric") as raised:
         train(write_test_set(), "evaluation.metrics=[broken]")
     assert raised.traceback[-1].name == "fail"
+
+
+FAILING_SCRIPT = """
+import os, oasis_vsr as ov
+steps = []
+def level(output, reference):
+    if steps and os.environ.get("RANK", "0") == os.environ["FAILING_RANK"]:
+        raise ZeroDivisionError("in my metric")
+    return 1
+ov.register_metric("level", level, higher_is_better=True)
+ov.train_main(on_step=lambda info: steps.append(info.step))
+"""
+
+
+@pytest.mark.parametrize("ranks", [1, 2])
+def test_an_exception_saves_the_step_first(ranks: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("train.py").write_text(FAILING_SCRIPT)
+    settings = write_test_set(), "evaluation.metrics=[level]", "train.validate_every=2", "train.steps=3"
+    options = "--resume", f"--processes={ranks}", *(f"--set={s}" for s in (*settings, "optimizer.ema=0.9"))
+    for folder in ("set/GT", "set/LQ"):
+        shutil.copy(f"{folder}/a.mkv", f"{folder}/b.mkv")  # for the second rank
+    monkeypatch.setenv("FAILING_RANK", str(ranks - 1))
+    failed = run_script("train.py", *options)
+    assert failed.returncode == 1
+    assert "in my metric" in failed.stderr
+    assert "stopped at step 2 and saved it" in failed.stderr
+
+    monkeypatch.setenv("FAILING_RANK", "none")
+    for output in ("run", "straight"):
+        assert run_script("train.py", *options, f"--out={output}").returncode == 0
+    assert logged("evaluation/set/level").keys() == {0, 2, 3}
+    assert weights("run") == weights("straight")
 
 
 def train_with_level(steps: int, level: float, *more: str, fixed: float | None = None, up: bool = True) -> None:

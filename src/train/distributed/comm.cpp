@@ -102,7 +102,7 @@ void Comm::barrier() {
   if (group_) guarded([&] { return group_->barrier()->wait(); });
 }
 
-void share_data_failure(Comm& comm, const std::exception_ptr& error) {
+void share_failure(Comm& comm, const std::exception_ptr& error, const char* task) {
   ExitCode code = ExitCode::done;
   try {
     if (error) std::rethrow_exception(error);
@@ -113,11 +113,11 @@ void share_data_failure(Comm& comm, const std::exception_ptr& error) {
     if (comm.world() > 1) log::warn("rank {}: {}", comm.rank(), cause.what());
   }
   const auto codes = comm.all_gather(static_cast<std::int64_t>(code));
-  if (error) throw DataFailure{error};
+  if (error) throw SharedFailure{error};
   const auto failed = std::ranges::max_element(codes);
   if (*failed == 0) return;
-  const auto message = fmt::format("rank {} could not load its data", failed - codes.begin());
-  throw DataFailure{std::make_exception_ptr(Error(static_cast<ExitCode>(*failed), message))};
+  const auto message = fmt::format("rank {} could not {}", failed - codes.begin(), task);
+  throw SharedFailure{std::make_exception_ptr(Error(static_cast<ExitCode>(*failed), message))};
 }
 
 c10::intrusive_ptr<c10d::Backend> gloo_group(const c10::intrusive_ptr<c10d::Store>& store, int rank,

@@ -54,15 +54,15 @@ struct LostPeer : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// Some rank could not load its data. All ranks throw this at the same point, so they can still
-/// save a checkpoint together before they rethrow `cause`.
-struct DataFailure {
+/// Some rank could not load its data, or a user's metric has failed there. All ranks throw this at
+/// the same point, so they can still save a checkpoint together before they rethrow `cause`.
+struct SharedFailure {
   std::exception_ptr cause;
 };
 
-/// A collective operation that throws `DataFailure` if `error` is set on any rank. On the other
-/// ranks, its cause is an `oasis::Error` with the same exit code.
-void share_data_failure(Comm& comm, const std::exception_ptr& error);
+/// A collective operation that throws `SharedFailure` if `error` is set on any rank. On the other
+/// ranks, its cause is an `oasis::Error` with the same exit code: "rank N could not " + `task`.
+void share_failure(Comm& comm, const std::exception_ptr& error, const char* task);
 
 /// Gloo, for tensors on the CPU. All ranks call it at the same time, with a store that nothing else
 /// uses. Ranks on several machines reach each other by the machines' names, or through the network

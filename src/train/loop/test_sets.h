@@ -34,7 +34,8 @@ class TestSets {
   /// Evaluates the model on each test set that has no scores for `step` in `record`, and before
   /// that bicubic, unless its scores are stored. A set that fails gets a warning and no score. On
   /// SIGINT or SIGTERM, returns early. At step 0, a signal or a clip that cannot be scored throws
-  /// `oasis::Error` instead. So does an exception in a registered metric, at any step.
+  /// `oasis::Error` instead. So does an exception in a registered metric. At later steps, all ranks
+  /// throw that as a `SharedFailure`.
   virtual SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                           const ValidationRecord& record) = 0;
 

@@ -163,7 +163,7 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
   changing_buffers_ = find_changing_buffers();  // A loss may have replaced a buffer's tensor.
   const BufferSnapshot updated(changing_buffers_, device_);
   before.restore();
-  share_data_failure(*comm_, failure);
+  share_failure(*comm_, failure, "load its data");
   return {mean, updated};
 }
 

@@ -68,7 +68,7 @@ class TrainStep {
 
   /// Runs training step `steps_done + 1`. If no loss decodes frames, the first `decoded`
   /// micro-batches are still decoded, to measure their PSNR gain over bicubic. If any rank cannot
-  /// load a sample, all ranks throw `DataFailure` before the update.
+  /// load a sample, all ranks throw `SharedFailure` before the update.
   StepResult run(std::int64_t steps_done, std::int64_t decoded);
   /// Runs the next batch without updating any weights, and returns whether all gradients are
   /// finite.

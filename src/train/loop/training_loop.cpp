@@ -80,8 +80,8 @@ TrainingResult Trainer::Loop::run() try {
   }
   end(/*was_stopped=*/result.signal != 0);
   return result;
-} catch (const DataFailure& failure) {
-  save_after_data_failure();
+} catch (const SharedFailure& failure) {
+  save_after_failure();
   std::rethrow_exception(failure.cause);
 }
 
@@ -265,7 +265,7 @@ void Trainer::Loop::save(bool is_last) {
   has_unsaved_steps_ = false;
 }
 
-void Trainer::Loop::save_after_data_failure() {
+void Trainer::Loop::save_after_failure() {
   if (!has_unsaved_steps_ || !checkpointer_.may_save()) return;
   reporter_.finish();
   save(/*is_last=*/true);
@@ -305,7 +305,7 @@ DryRun Trainer::Loop::dry_run() try {
           training_.peak_memory(),
           finite,
           validator_.evaluated_frames()};
-} catch (const DataFailure& failure) {
+} catch (const SharedFailure& failure) {
   std::rethrow_exception(failure.cause);
 }
 

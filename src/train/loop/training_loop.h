@@ -58,7 +58,7 @@ class Trainer::Loop {
   void end(bool was_stopped);
   void save(bool is_last);
   /// Saves the last finished step, unless it is already saved or had no finite gradient.
-  void save_after_data_failure();
+  void save_after_failure();
 
   TrainConfig config_;
   std::shared_ptr<Comm> comm_;

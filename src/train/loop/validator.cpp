@@ -142,7 +142,7 @@ int Validator::validate(TrainStep& training, Reporter& reporter, std::int64_t st
     }
   }
   training.use_training_weights();
-  share_data_failure(comm_, unreadable);
+  share_failure(comm_, unreadable, "load its data");
   update_best(training, step, is_complete && may_save && selecting_set_.empty());
   return static_cast<int>(std::ranges::max(comm_.all_gather(pending_signal())));
 }
@@ -192,7 +192,13 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
 int Validator::evaluate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save) {
   training.use_result_weights();
   const MakeUpscaler make_model = training.result_upscaler();
-  const SetScores scores = test_sets_ ? score_test_sets(training, make_model, step) : SetScores();
+  SetScores scores;
+  try {
+    if (test_sets_) scores = score_test_sets(training, make_model, step);
+  } catch (const SharedFailure&) {
+    training.use_training_weights();  // The loop is about to save them.
+    throw;
+  }
   training.use_training_weights();
   record_test_sets(scores, reporter);
   update_best(training, step, may_save && scores.contains(selecting_set_));

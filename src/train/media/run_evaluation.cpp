@@ -81,12 +81,15 @@ std::optional<ModelScore> score_at(const ValidationRecord& record, const Evaluat
   return fits ? latest : std::nullopt;
 }
 
-/// Like `failure_of`, but the error of a registered metric ends the run, as that of a loss does.
-std::string failure_of_scoring(const std::function<void()>& work) try {
+/// Like `failure_of`, but the error of a registered metric is stored in `of_metric`, because it
+/// ends the run.
+std::string failure_of_scoring(std::exception_ptr& of_metric,
+                               const std::function<void()>& work) try {
   work();
   return {};
 } catch (const eval::RegisteredMetricError&) {
-  throw;
+  of_metric = std::current_exception();
+  return {};
 } catch (const std::exception&) {
   return failure_of([] { std::rethrow_exception(std::current_exception()); });
 }
@@ -324,7 +327,8 @@ std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round ro
   };
   std::string own;  // It stays empty if this rank does not finish its clips.
   const auto place = std::ranges::find(scoring_ranks_, comm_.rank()) - scoring_ranks_.begin();
-  const std::string failure = place == round.processes ? "" : failure_of_scoring([&] {
+  std::exception_ptr of_metric;
+  const std::string failure = place == round.processes ? "" : failure_of_scoring(of_metric, [&] {
     eval::Share share = evaluator_->score_share(make_model, round, static_cast<int>(place), show);
     for (eval::SetShare& set : share.sets) {
       if (comm_.world() > 1 && !set.problem.empty()) {
@@ -333,6 +337,8 @@ std::optional<RunEvaluation::RoundScores> RunEvaluation::run(Evaluator::Round ro
     }
     own = encode_share(share);
   });
+  if (step == 0 && of_metric) std::rethrow_exception(of_metric);  // There is no step to save.
+  if (step > 0) share_failure(comm_, of_metric, "compute a metric");
   // If a signal interrupted the start model's evaluation, exit now. There is nothing to save yet,
   // and a run resumed from a later step would never evaluate the start model.
   if (step == 0) throw_if_interrupted();
