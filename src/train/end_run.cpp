@@ -28,7 +28,9 @@ Advice advice_for(const TrainConfig& config, const RunScores& scores) {
   Advice advice = advise(scores, has_perceptual_loss);
   if (!config.start.empty() || !advice.folder.empty()) return advice;
   // The run keeps no start model, so only a trained folder can be named.
-  const auto trained = advise({std::nullopt, scores.best, scores.last}, has_perceptual_loss);
+  RunScores without_start = scores;
+  without_start.start.reset();
+  const auto trained = advise(without_start, has_perceptual_loss);
   advice.folder = trained.folder;
   advice.below_bicubic = trained.below_bicubic;
   return advice;

@@ -18,6 +18,7 @@ double ModelScore::merit(const std::string& name) const {
 
 double ModelScore::value(const std::string& name) const {
   if (values.contains(name)) return values.at(name);
+  if (!merits.contains(name)) return NAN;
   return (name == "psnr" || name == "ssim" ? 1 : -1) * merits.at(name);
 }
 

@@ -50,7 +50,8 @@ struct ModelScore {
   /// definition or direction has changed in between.
   bool is_comparable(const ModelScore& other, const std::string& name) const;
 
-  /// Returns the score of the metric `name` with its usual sign, so LPIPS is positive.
+  /// Returns the score of the metric `name` with its usual sign, so LPIPS is positive. Returns NaN
+  /// if the score is missing.
   double value(const std::string& name) const;
 
   /// Returns the score of the metric `name`, signed so that higher is better. Returns -infinity if

@@ -187,6 +187,16 @@ def test_the_best_model_stays_until_the_value_or_direction_of_its_metric_changes
     assert "it is unknown whether the metric of set/level has changed" in capfd.readouterr().err
 
 
+def test_a_nan_at_the_last_step_is_no_edit_and_leaves_the_best_model_recommended(
+    capfd: pytest.CaptureFixture[str],
+) -> None:
+    write_test_set()
+    for steps, level in enumerate((1, 2, math.nan), 1):
+        train_with_level(steps, level, "evaluation.metrics=[psnr, level]", fixed=1)
+    assert json.loads(Path("run/run.json").read_text())["result"]["folder"] == "best"
+    assert "has changed" not in capfd.readouterr().err
+
+
 def test_a_metric_may_use_the_flags_of_cudnn_as_pyiqa_does() -> None:
     def metric(*_: Tensor) -> float:
         with torch.backends.cudnn.flags(enabled=True, allow_tf32=torch.backends.cudnn.allow_tf32):

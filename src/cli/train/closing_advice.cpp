@@ -31,8 +31,8 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
       }
       return log::warn(
           "{}, but a perceptual loss trades PSNR for detail. Compare the two models by eye or by "
-          "LPIPS; train.best_metric=lpips does so in a new run",
-          change);
+          "LPIPS; train.best_metric={}lpips does so in a new run",
+          change, scores.last->metric.substr(0, scores.last->metric.find('/') + 1));
     case train::Verdict::best_is_better:
       return log::warn(
           "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
@@ -75,7 +75,13 @@ void give_advice(const train::TrainConfig& config, const train::RunScores& score
   }
   const std::string recommended =
       as_typed(advice.folder.empty() ? train::stated_start(config) : config.output / advice.folder);
-  if (result.comparison) {
+  if (scores.last && scores.last->merits.empty()) {
+    log::warn(
+        "the final model has no score in {}{}. To score it, fix what the warnings above name, and "
+        "repeat the command with --resume auto",
+        scores.last->metric,
+        advice.folder == "model" ? "" : fmt::format(", so use {}, which has one", recommended));
+  } else if (result.comparison) {
     explain_verdict(config, *result.comparison, scores);
   } else if (advice.folder == "best") {
     log::warn("the final model is not the best: use {}, from step {}", recommended,

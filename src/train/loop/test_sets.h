@@ -43,6 +43,11 @@ class TestSets {
   virtual std::vector<std::string> compare_with_bicubic(const ValidationRecord& record,
                                                         std::int64_t step) const = 0;
 
+  /// Returns the score, as "SET/METRIC", that judges a run which has neither validation clips nor a
+  /// `train.best_metric`: the first PSNR, or without one the first score. It is empty on ranks
+  /// other than 0.
+  virtual std::string default_score() const = 0;
+
   /// The scores of the start model (the weights from which training begins).
   SetScores of_start;
 };

@@ -232,13 +232,21 @@ bool Validator::make_way_for(const ModelScore& candidate) const {
 }
 
 RunScores Validator::scores(std::int64_t step) const {
-  const auto [start, latest, same_set_since] = selecting_history();
-  RunScores all{start, read_score(best_)};
+  // A finished run that is resumed without its validation clips keeps the verdict that they gave.
+  const bool is_validated = validation_ || (record_.latest && record_.latest->step == step);
+  const bool is_default = test_sets_ && selecting_set_.empty() && !is_validated;
+  const std::string metric = is_default ? test_sets_->default_score() : metric_;
+  const auto [start, latest, same_set_since] =
+      is_default ? record_.of_set(metric.substr(0, metric.find('/'))) : selecting_history();
+  RunScores all{.start = start, .best = read_score(best_), .is_default_metric = is_default};
   if (test_sets_) all.against_bicubic = test_sets_->compare_with_bicubic(record_, step);
-  if (latest && latest->step == step && latest->merits.contains(metric_)) {
+  if (latest && latest->step == step && latest->merits.contains(metric)) {
     all.last = latest;
-    all.last->metric = metric_;
+  } else if (latest && (is_default || !selecting_set_.empty())) {
+    // The last evaluation has failed. The latest score still tells which others are comparable.
+    all.last = {.step = step, .set = latest->set, .fixed_values = latest->fixed_values};
   }
+  if (all.last) all.last->metric = metric;
   return all;
 }
 

@@ -455,4 +455,17 @@ std::vector<std::string> RunEvaluation::compare_with_bicubic(const ValidationRec
   return lines;
 }
 
+std::string RunEvaluation::default_score() const {
+  std::string first;
+  for (const EvaluatedSet& set : reported_sets()) {
+    for (const eval::Metric& metric : set.metrics) {
+      const eval::MetricInfo& column = main_column(metric);
+      if (!column.is_registered && column.key.starts_with("psnr"))
+        return score_name(set, column.key);
+      if (first.empty()) first = score_name(set, column.key);
+    }
+  }
+  return first;
+}
+
 }  // namespace oasis::train

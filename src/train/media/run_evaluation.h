@@ -66,6 +66,7 @@ class RunEvaluation final : public TestSets {
                   const ValidationRecord& record) override;
   std::vector<std::string> compare_with_bicubic(const ValidationRecord& record,
                                                 std::int64_t step) const override;
+  std::string default_score() const override;
 
  private:
   using Evaluator = eval::RepeatedEvaluation;

@@ -15,10 +15,7 @@ bool measures(const std::string& metric, const char* kind) {
   return metric.find(kind, metric.find('/') + 1) != std::string::npos;
 }
 
-Verdict verdict_of(const std::string& metric, double start, double best, double last,
-                   bool has_perceptual_loss) {
-  const double margin =
-      metric == "psnr" && has_perceptual_loss ? kToleratedDecibels : tie_margin(metric);
+Verdict verdict_of(double start, double best, double last, double margin) {
   if (std::max(start, best) - last <= margin) {
     return last > start ? Verdict::better : Verdict::inconclusive;
   }
@@ -43,15 +40,16 @@ Advice advise(const RunScores& scores, bool has_perceptual_loss) {
     advice.obstacle = "the validation clips are flat; choose clips with detail";
     return advice;
   }
+  const bool is_plain_psnr = scores.is_default_metric ? measures(metric, "psnr") : metric == "psnr";
+  const double margin =
+      is_plain_psnr && has_perceptual_loss ? kToleratedDecibels : tie_margin(metric);
   const double best = is_comparable(scores.best) ? scores.best->merit(metric) : -HUGE_VAL;
   if (is_comparable(scores.start) && std::isnan(scores.start->weight)) {
     advice.obstacle = "an earlier version scored step 0, and not as oasis-infer runs that model";
   } else if (is_comparable(scores.start)) {
-    advice.verdict = verdict_of(metric, scores.start->merit(metric), best, chosen.merit(metric),
-                                has_perceptual_loss);
+    advice.verdict = verdict_of(scores.start->merit(metric), best, chosen.merit(metric), margin);
   }
-  const Verdict without_start =
-      verdict_of(metric, -HUGE_VAL, best, chosen.merit(metric), has_perceptual_loss);
+  const Verdict without_start = verdict_of(-HUGE_VAL, best, chosen.merit(metric), margin);
   if (advice.verdict.value_or(without_start) == Verdict::best_is_better) {
     advice.folder = "best";
     chosen = *scores.best;

@@ -9,10 +9,12 @@
 
 namespace oasis::train {
 
-/// A finished run's scores for its start model, its best model and its final model.
+/// A finished run's scores for its start model, its best model and its final model. `last` has no
+/// `merits` if the final model could not be scored, and is empty if the run does not score it.
 struct RunScores {
   std::optional<ModelScore> start = {}, best = {}, last = {};
   std::vector<std::string> against_bicubic = {};  ///< see `TestSets::compare_with_bicubic`
+  bool is_default_metric = false;  ///< `last` is judged by `TestSets::default_score`.
 };
 
 struct Advice {

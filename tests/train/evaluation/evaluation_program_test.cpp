@@ -227,6 +227,29 @@ TEST_F(EvaluationProgram, AModelWithinTheMarginOfItsStartIsATie) {
               ::testing::HasSubstr("ties with its start model"));
 }
 
+TEST_F(EvaluationProgram, ARunWithOnlyTestSetsIsJudgedByPsnrOrElseByItsFirstMetric) {
+  expect(0, "mkdir real && cp -r UDM10/LQ real");
+  for (const auto& [metric, judge] :
+       {std::pair{"psnr", "UDM10/psnr_rgb"}, {"ssim", "real/luma_pulse"}}) {
+    remove_all(folder_ / "run");
+    const std::string log = evaluate(fmt::format(
+        "--set 'evaluation={{datasets: [real, UDM10], metrics: [{}, luma_pulse]}}'", metric));
+    EXPECT_THAT(log,
+                ::testing::HasSubstr(fmt::format("start model: evaluation/{} went from", judge)));
+    EXPECT_FALSE(exists(folder_ / "run/best"));
+  }
+}
+
+TEST_F(EvaluationProgram, AFinalModelWithoutAScoreIsNotRecommended) {
+  evaluate("--set train.steps=1");
+  expect(0, "cd run/evaluation/UDM10 && rm a.mkv && mkdir -p a.mkv/full");
+  EXPECT_THAT(
+      evaluate("--json result.json"),
+      ::testing::ContainsRegex("final model has no score in UDM10/psnr_rgb, so use [^ ]*start,"));
+  EXPECT_EQ(read_run_record(folder_ / "run").result.value_or(RunResult()).folder, "start");
+  EXPECT_THAT(read_file("result.json"), ::testing::HasSubstr("\"final\":null"));
+}
+
 TEST_F(EvaluationProgram, ASmallRunOnTheCpuPrintsNoTableOfGpus) {
   for (const char* mode : {"--plan", "--dry-run"}) {
     EXPECT_THAT(evaluate(mode), ::testing::Not(::testing::HasSubstr("VRAM"))) << mode;

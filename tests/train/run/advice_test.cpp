@@ -53,6 +53,13 @@ TEST(Advice, TheLpipsLossMayCostTwoDecibels) {
   EXPECT_EQ(advise(scores_by("lpips", -0.3, -0.4, -0.4), true).verdict, Verdict::not_better);
 }
 
+TEST(Advice, TheSameHoldsForATestSetsPsnrUnlessTheUserHasChosenIt) {
+  RunScores scores = scores_by("set/psnr_rgb", 30, 29, 29);
+  EXPECT_EQ(advise(scores, true).verdict, Verdict::not_better);
+  scores.is_default_metric = true;
+  EXPECT_EQ(advise(scores, true).verdict, Verdict::inconclusive);
+}
+
 TEST(Advice, SoMayAnAdversarialOrCustomLoss) {
   const RunScores scores = scores_by("psnr", 30, 29.6, 29.6);
   TrainConfig plain;
