@@ -392,9 +392,11 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
     Evaluator::Round round{
         .name = fmt::format("step {}", step), .sets = unscored_sets(record, step), .step = step};
     // An adapter's code may have been edited since this step was first scored. Only the clips from
-    // that time show the model that was trained.
+    // that time show the model that was trained. A metric may have been edited, too.
     for (const std::size_t i : round.sets) {
-      if (has_adapter_ && score_at(record, reported_sets()[i], step)) round.upscaled.push_back(i);
+      const EvaluatedSet& set = reported_sets()[i];
+      const bool runs_user_code = has_adapter_ || has_registered_metric(set);
+      if (runs_user_code && score_at(record, set, step)) round.upscaled.push_back(i);
     }
     results = run(std::move(round), make_model, step);
   }
