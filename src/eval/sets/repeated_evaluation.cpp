@@ -128,23 +128,29 @@ void remove_empty_folders(const TestSet& set, const std::filesystem::path& folde
   }
 }
 
-/// Describes a built-in score in which `now` differs from the results of the same step in `file`,
-/// or returns "". Other tiles and another device move a score by much less.
-std::string find_changed_score(const std::filesystem::path& file, const EvaluationResult& now) try {
+/// Gives `now` the scores that `file` has for the same step, so that only further metrics are new.
+void keep_stored_scores(const std::filesystem::path& file, EvaluationResult& now) try {
   const EvaluationResult stored = read_results(file);
-  for (const MetricInfo& metric : stored.metrics) {
-    if (stored.step != now.step || metric.is_registered) continue;
-    if (!stored.means.contains(metric.key) || !now.means.contains(metric.key)) continue;
-    const double before = stored.means.at(metric.key), after = now.means.at(metric.key);
-    if (std::abs(after - before) <= 1e-3 * std::max(std::abs(before), 1.0)) continue;
-    return fmt::format(
-        "its {} would change from {:.4f} to {:.4f}, so the stored scores are kept. Score the run "
-        "with the adapter's code that trained it",
-        metric.key, before, after);
+  if (stored.step != now.step ||
+      !std::ranges::equal(stored.clips, now.clips, {}, &ClipResult::name, &ClipResult::name)) {
+    return;
   }
-  return {};
-} catch (const Error&) {
-  return {};  // The file is missing or damaged.
+  for (MetricInfo& metric : now.metrics) {
+    const std::string key = metric.key;
+    const auto before = std::ranges::find(stored.metrics, key, &MetricInfo::key);
+    if (before == stored.metrics.end() || !stored.means.contains(key)) continue;
+    metric = *before;
+    const auto keep = [&key](const auto& from, auto& to) {
+      if (from.contains(key)) to[key] = from.at(key);
+    };
+    keep(stored.means, now.means);
+    for (std::size_t i = 0; i < now.clips.size(); ++i) {
+      keep(stored.clips[i].scores, now.clips[i].scores);
+      keep(stored.clips[i].per_frame, now.clips[i].per_frame);
+    }
+  }
+} catch (const Error& error) {
+  log::debug("{}", error.what());  // A missing or damaged file is written again.
 }
 
 /// Runs `work`, and returns the first line of its error, or "". An interruption and the error of a
@@ -375,6 +381,9 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
     return {.problem = joined.problem, .is_clip_at_fault = joined.is_clip_at_fault};
   }
   joined.evaluation.result.step = round.step;
+  if (std::ranges::any_of(round.upscaled, [&](std::size_t i) { return &sets_[i] == &set; })) {
+    keep_stored_scores(folder_of(round) / (set.name + ".json"), joined.evaluation.result);
+  }
   if (round.is_baseline) joined.evaluation.result.versions[kSetIdentityKey] = set.identity;
   const auto [scored, code] =
       complete_set_result(set, {{}, std::move(joined.notes), joined.downscaled},
@@ -404,13 +413,6 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
     if (code != ExitCode::done) return {.problem = problem};
     // The metric can never score this clip, like the warping error of a single frame.
     log::warn("{} gets no {}, because {}", set.name, column.key, problem);
-  }
-  if (std::ranges::any_of(round.upscaled, [&](std::size_t i) { return &sets_[i] == &set; })) {
-    std::string change = find_changed_score(folder_of(round) / (set.name + ".json"), result);
-    if (!change.empty()) {
-      delete_outputs(set, folder_of(round) / set.name);  // They are not those of the stored scores.
-      return {.problem = std::move(change)};
-    }
   }
   write_set_results(folder_of(round), scored);
   const auto paper = std::ranges::find(result.published, "OASIS", &PublishedRow::method);

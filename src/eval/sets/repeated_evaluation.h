@@ -53,8 +53,8 @@ class RepeatedEvaluation {
     bool is_baseline = false;
     std::vector<std::size_t> sets = {};  ///< indices into `sets()`
     /// Those of `sets` whose clips an earlier round of this name has upscaled with the same
-    /// weights. These clips are scored as they are, if they still exist. Otherwise the set gets no
-    /// new scores that contradict the stored ones.
+    /// weights. These clips are scored as they are, if they still exist. The set keeps its stored
+    /// scores in any case.
     std::vector<std::size_t> upscaled = {};
     int processes = 1;
     std::optional<std::int64_t> step = {};
