@@ -11,6 +11,7 @@
 #include "core/clock.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/short_list.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
@@ -184,7 +185,9 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   if (!updates_model) gradient.slice(0, 0, element_count(model().trained())).zero_();
   values.merge(part_gradients_.norms(gradient));
   if (has_user_code()) optimizer_.adopt_user_changes();
-  const StepReport update = optimizer_.step(gradient, unused_parameters());
+  const std::set<std::size_t> unused = unused_parameters();
+  if (updates_model) watch_adapter(unused);
+  const StepReport update = optimizer_.step(gradient, unused);
   if (!update.skipped) buffers.broadcast(*comm_);
 
   StepResult result = reduce_over_ranks(values, loader_->waited() - waited_before);
@@ -235,6 +238,28 @@ std::set<std::size_t> TrainStep::unused_parameters() const {
     if (std::ranges::none_of(of_ranks, uses)) unused.insert(of_user[i]);
   }
   return unused;
+}
+
+void TrainStep::watch_adapter(const std::set<std::size_t>& unused) {
+  if (config_.adapter.empty() || comm_->rank() != 0) return;
+  if (++watched_steps_ == 1) never_used_ = unused;
+  std::erase_if(never_used_, [&](std::size_t i) { return !unused.contains(i); });
+  if (watched_steps_ != PartGradients::patience) return;
+  std::vector<std::string> names;
+  bool is_any_used = false;
+  for (std::size_t i = 0; const auto& [name, parameter] : parameters_) {
+    const bool is_used = !never_used_.contains(i++);
+    // A user's callback may have frozen a parameter for a while.
+    if (!name.starts_with("adapter.") || !parameter.requires_grad()) continue;
+    is_any_used = is_any_used || is_used;
+    if (!is_used) names.push_back(name);
+  }
+  if (names.empty() || !is_any_used) return;  // `PartGradients` reports a wholly unused adapter.
+  log::warn(
+      "for {} steps no gradient has reached {}. Check that a hook uses these parameters, and that "
+      "it is named after_projector, after_block or after_step; freeze those that are unused on "
+      "purpose",
+      PartGradients::patience, short_list(names, 6));
 }
 
 // Combines the logged values, signals and save requests of all ranks. They are packed into one

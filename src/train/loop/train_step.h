@@ -90,6 +90,9 @@ class TrainStep {
   /// Returns the indices of the adapter's and the custom losses' parameters that got no gradient in
   /// this step, on any rank.
   std::set<std::size_t> unused_parameters() const;
+  /// Takes the `unused_parameters` of a step that updates the model. After as many steps as
+  /// `PartGradients` waits, warns of those parameters of the adapter that were unused in all.
+  void watch_adapter(const std::set<std::size_t>& unused);
   bool has_user_code() const;  ///< whether the run has an adapter or custom losses
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 
@@ -106,6 +109,8 @@ class TrainStep {
   AdamW optimizer_ = make_optimizer();
   GradientBuckets gradients_{parameters_, comm_};
   PartGradients part_gradients_{parameters_};
+  std::int64_t watched_steps_ = 0;
+  std::set<std::size_t> never_used_;  ///< in those steps
   CompositionCheck composition_;
   std::unique_ptr<data::SampleLoader> loader_;
 };

@@ -19,6 +19,7 @@ struct SlipAdapter : model::Adapter {
         up(register_parameter("up", at::zeros({down.size(1), dit.dim}))) {
     if (slip == "constant") down.requires_grad_(false);
     if (slip != "unregistered" && slip != "constant") register_parameter("down", down);
+    if (slip == "unused") register_parameter("spare", at::zeros({1}));
     if (slip == "assigned") scale = register_buffer("scale", scale);
   }
 

@@ -45,6 +45,12 @@ TEST_F(AdapterSlips, AnUnregisteredLayerIsReportedOnceWithItsShape) {
   EXPECT_THAT(log_with("sound", active_), Not(HasSubstr("not registered")));
 }
 
+TEST_F(AdapterSlips, ParametersThatNoHookUsesAreNamed) {
+  const std::string log = log_of("run", {with_slip("unused"), "train.parts=adapter",
+                                         "train={steps: 50, save_every: 50}", "batch.global=1"});
+  EXPECT_THAT(log, HasSubstr("for 50 steps no gradient has reached adapter.spare. "));
+}
+
 TEST_F(AdapterSlips, KeptTensorsAreNeverOverwritten) {
   const auto expect_intact = [](const char* mode) {
     const auto kept = std::exchange(SlipAdapter::kept, {});
