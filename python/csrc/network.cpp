@@ -24,8 +24,9 @@ namespace {
 
 class SharedNetwork : public torch::CustomClassHolder {
  public:
-  SharedNetwork(const std::string& name, c10::Device device, at::ScalarType dtype)
-      : folder_(find_folder(name)), network_(load(folder_, device, dtype)) {}
+  SharedNetwork(const std::string& name, c10::Device device, at::ScalarType dtype,
+                bool allow_edited_adapter)
+      : folder_(find_folder(name)), network_(load(folder_, device, dtype, allow_edited_adapter)) {}
 
   std::string folder() const { return folder_.path.string(); }
   bool has_vae() const { return network_.about.decoder->is_vae(); }
@@ -77,11 +78,13 @@ class SharedNetwork : public torch::CustomClassHolder {
   }
 
   static model::Network load(const model::ModelFolder& folder, c10::Device device,
-                             at::ScalarType dtype) {
+                             at::ScalarType dtype, bool allow_edited_adapter) {
     check_network_options(device, dtype);
     const c10::InferenceMode ordinary_tensors(false);
     auto network = read_argument("model", [&] {
-      return model::load_for_use(folder, {device, dtype});
+      return model::load_for_use(
+          folder,
+          {.device = device, .precision = dtype, .allow_edited_adapter = allow_edited_adapter});
     });
     // As in any torch.nn.Module, the dtype is the caller's choice, even where another is faster.
     for (const auto& [name, tensor] : network.decoder->parameters())
@@ -125,7 +128,7 @@ class SharedNetwork : public torch::CustomClassHolder {
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.class_<SharedNetwork>("Network")
-      .def(torch::init<std::string, c10::Device, at::ScalarType>())
+      .def(torch::init<std::string, c10::Device, at::ScalarType, bool>())
       .def("folder", &SharedNetwork::folder)
       .def("has_vae", &SharedNetwork::has_vae)
       .def("adapter", &SharedNetwork::adapter)

@@ -4,6 +4,7 @@
 #include <c10/core/InferenceMode.h>
 #include <torch/library.h>
 
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -11,8 +12,8 @@
 #include "arguments.h"
 #include "callbacks.h"
 #include "config/settings_section.h"
-#include "core/files/program_hash.h"
 #include "model/oasis/adapter.h"
+#include "model/oasis/adapter_summary.h"
 
 namespace oasis::python {
 namespace {
@@ -60,16 +61,19 @@ std::shared_ptr<model::Adapter> create_adapter(const std::string& name,
   return std::make_shared<PythonAdapter>(created);
 }
 
-/// Python looks the name up at each use, so registering it again only changes its hash.
-void register_python_adapter(const std::string& name, const std::string& file_hash) {
-  if (!model::is_registered_adapter(name)) {
-    read_argument("name", [&name] {
-      model::register_adapter(name, [name](const auto& settings, const auto& dit) {
-        return create_adapter(name, settings, dit);
-      });
+std::function<void()> borrow_generators() {
+  return [states = call_python("borrow_generators")] { call_python("restore_generators", states); };
+}
+
+/// Python looks the name up at each use, so registering it again changes nothing here.
+void register_python_adapter(const std::string& name) {
+  if (model::is_registered_adapter(name)) return;
+  model::set_interpreter_generators(borrow_generators);
+  read_argument("name", [&name] {
+    model::register_adapter(name, [name](const auto& settings, const auto& dit) {
+      return create_adapter(name, settings, dit);
     });
-  }
-  add_to_program_hash(name, file_hash);
+  });
 }
 
 }  // namespace
@@ -124,7 +128,7 @@ void PythonAdapter::to(c10::Device device, bool /*non_blocking*/) {
 }
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
-  library.def("register_adapter(str name, str file_hash) -> ()", &register_python_adapter);
+  library.def("register_adapter(str name) -> ()", &register_python_adapter);
 }
 
 }  // namespace oasis::python

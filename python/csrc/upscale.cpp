@@ -74,7 +74,8 @@ std::string default_model_for(const at::Tensor& lq) {
 
 class LoadedUpscaler : public torch::CustomClassHolder {
  public:
-  LoadedUpscaler(const std::string& name, c10::Device device, std::optional<at::ScalarType> dtype) {
+  LoadedUpscaler(const std::string& name, c10::Device device, std::optional<at::ScalarType> dtype,
+                 bool allow_edited_adapter) {
     check_device("device", device);
     TORCH_CHECK_TYPE(!dtype || dtype == at::kFloat || dtype == at::kBFloat16 || dtype == at::kHalf,
                      "dtype must be float32, bfloat16 or float16");
@@ -82,6 +83,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
     const c10::InferenceMode ordinary_tensors(false);
     read_argument("model", [&] {
       options_ = {device, dtype ? *dtype : jobs::default_precision(name, {}, device)};
+      options_.allow_edited_adapter = allow_edited_adapter;
       models_ = infer::open_models(infer::find_models(name), options_);
     });
   }
@@ -137,7 +139,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.def("default_model(Tensor lq) -> str", &default_model_for);
   library.class_<LoadedUpscaler>("Upscaler")
-      .def(torch::init<std::string, c10::Device, std::optional<at::ScalarType>>())
+      .def(torch::init<std::string, c10::Device, std::optional<at::ScalarType>, bool>())
       .def("upscale", &LoadedUpscaler::upscale);
 }
 

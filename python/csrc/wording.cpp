@@ -23,6 +23,7 @@ std::string replace_options(std::string text) {
       {word(R"((=\S{1,80}) --set)"), "$1 and --set"},
       {std::regex("--set "), "the override "},
       {word("--out"), "output"},
+      {word("--allow-edited-adapter"), "allow_edited_adapter=True"},
       {word("--device cpu --precision bf16"), "--device cpu in bf16"},
       {word("--device cpu"), "the CPU"},
       {word("pass the CPU"), "use the CPU"},

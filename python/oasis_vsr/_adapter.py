@@ -1,6 +1,8 @@
 """Adapters, the layers that a user adds to an OASIS model, written in Python."""
 
-from collections.abc import Callable, Iterator, Mapping
+import random
+import sys
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 import torch
@@ -9,7 +11,6 @@ from torch import Tensor, nn
 from ._adapter_settings import AdapterSettings
 from ._library import callback
 from ._losses import seed_generators
-from ._source_hash import registration_hash
 from ._training import is_training
 
 
@@ -67,12 +68,6 @@ _HOOKS = "after_projector", "after_block", "after_step"
 _ADAPTERS: dict[str, MakeAdapter] = {}
 
 
-def _subclasses(base: type) -> Iterator[type]:
-    for derived in type.__subclasses__(base):
-        yield derived
-        yield from _subclasses(derived)
-
-
 def register_adapter(name: str, adapter: MakeAdapter) -> None:
     """Lets this process train and run models whose `adapter.name` is `name`. Registering a name again replaces it.
 
@@ -84,8 +79,7 @@ def register_adapter(name: str, adapter: MakeAdapter) -> None:
     """
     if isinstance(adapter, nn.Module) or not callable(adapter):
         raise TypeError(f"adapter must be a subclass of ov.Adapter, not an instance of {type(adapter).__name__}")
-    # A function may return any of the adapter classes that are loaded, and a class may be derived from one.
-    torch.ops.oasis.register_adapter(name, registration_hash(adapter, *_subclasses(Adapter)))
+    torch.ops.oasis.register_adapter(name)
     _ADAPTERS[name] = adapter
 
 
@@ -186,6 +180,23 @@ def _create_adapter(
     vars(handle)["instance"] = instance
     hooks = [hook for hook in _HOOKS if getattr(getattr(module, hook), "__func__", None) is not getattr(Adapter, hook)]
     return handle, hooks, dict(module.named_parameters()), instance.buffers, settings.values_read
+
+
+@callback("borrow_generators() -> Tensor")
+def _borrow_generators() -> Tensor:
+    """Seeds `random` and NumPy for a check of an adapter, and returns a handle that holds their earlier states."""
+    handle, numpy = torch.empty(0), sys.modules.get("numpy")
+    vars(handle)["states"] = random.getstate(), numpy and numpy.random.get_state()
+    seed_generators(stream=1)
+    return handle
+
+
+@callback("restore_generators(Tensor handle) -> ()")
+def _restore_generators(handle: Tensor) -> None:
+    of_random, of_numpy = vars(handle)["states"]
+    random.setstate(of_random)
+    if of_numpy:
+        sys.modules["numpy"].random.set_state(of_numpy)
 
 
 @callback("move_adapter(Tensor handle, Device device) -> ()")

@@ -69,9 +69,18 @@ class Network(nn.Module):
     dit: nn.Module
     decoder: nn.Module
 
-    def __init__(self, model: StrPath, device: torch.device | str = "cpu", dtype: torch.dtype = torch.float32) -> None:
+    def __init__(
+        self,
+        model: StrPath,
+        device: torch.device | str = "cpu",
+        dtype: torch.dtype = torch.float32,
+        allow_edited_adapter: bool = False,
+    ) -> None:
         super().__init__()
-        self._native = call(torch.classes.oasis.Network, os.fspath(model), torch.device(device), dtype)
+        self._native = call(
+            torch.classes.oasis.Network, os.fspath(model), torch.device(device), dtype, allow_edited_adapter
+        )
+        self._allows_edited_adapter = allow_edited_adapter
         self._shared: dict[str, Tensor] = self._native.parameters()
         self._hook_warning = _HookWarning()
         for name, tensor in self._shared.items():
@@ -162,6 +171,7 @@ class Network(nn.Module):
         """
         return {
             "folder": self._native.folder(),
+            "allow_edited_adapter": self._allows_edited_adapter,
             "parameters": dict(self.named_parameters(remove_duplicate=False)),
             "buffers": dict(self.named_buffers(remove_duplicate=False)),
             "training": self.training,
@@ -170,7 +180,7 @@ class Network(nn.Module):
         }
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        Network.__init__(self, state["folder"])
+        Network.__init__(self, state["folder"], allow_edited_adapter=state.get("allow_edited_adapter", False))
         self.training = state["training"]
         modes = state.get("modes", {})  # A pickle of 0.15.0 has none.
         self._set_modes(modes)  # A change of mode may alter the weights, so it must precede their assignment.
@@ -219,12 +229,20 @@ class Network(nn.Module):
         return tied_to(self._native, call(getattr(self._native, step), *tensors.values()))
 
 
-def load(model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dtype = torch.float32) -> Network:
+def load(
+    model: StrPath,
+    *,
+    device: torch.device | str = "cpu",
+    dtype: torch.dtype = torch.float32,
+    allow_edited_adapter: bool = False,
+) -> Network:
     """Loads an OASIS model for training or inspection, with its EMA weights if it has them.
 
     Args:
         model: A model folder, run, checkpoint, or a name such as `"oasis-tiny"`. For other families, use `upscale`.
         device: The device of the parameters.
         dtype: The dtype of the DiT's and the decoder's parameters.
+        allow_edited_adapter: Loads a model whose adapter's code has changed since it was saved, instead of raising
+            ValueError.
     """
-    return Network(model, device, dtype)
+    return Network(model, device, dtype, allow_edited_adapter)

@@ -21,6 +21,7 @@
 #include "core/precision.h"
 #include "model/family.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter_summary.h"
 #include "model/wan/dit_keys.h"
 #include "nn/attention/head_map_text.h"
 #include "nn/layers.h"
@@ -210,6 +211,10 @@ class CheckpointModel final : public model::CheckpointFiles,
     }
     add_part("adapter", file, /*learns=*/true);
     if (file.layout.empty()) files_.erase("adapter_ema.safetensors");
+    for (auto& [name, each] : files_) {
+      if (each.prefix != file.prefix || !state_.adapter_summaries.contains(each.kind)) continue;
+      each.metadata = model::adapter_metadata(state_.adapter_summaries.at(each.kind));
+    }
   }
 
   void describe_oasis(const std::string& teacher) {

@@ -45,6 +45,11 @@ inline CLI::Option* add_decoder_conv_option(CLI::App& app, std::string& algorith
       ->option_text("NAME");
 }
 
+inline CLI::Option* add_edited_adapter_option(CLI::App& app, bool& allow) {
+  return app.add_flag("--allow-edited-adapter", allow,
+                      "Run a model even if its adapter's code has changed since it was trained");
+}
+
 inline CLI::Option* add_device_option(CLI::App& app, std::string& device) {
   return app.add_option("--device", device,
                         "cpu, cuda or cuda:N (default: a GPU if one is available)");

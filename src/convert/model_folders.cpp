@@ -20,6 +20,7 @@
 #include "model/model_files.h"
 #include "model/model_folder.h"
 #include "model/oasis/adapter.h"
+#include "model/oasis/adapter_summary.h"
 #include "model/oasis/average_weights.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/oasis_model.h"
@@ -82,6 +83,12 @@ void write_mean(const std::vector<model::ModelFolder>& models, const fs::path& f
     const bool keeps_dtype = part == "projector" || part == "adapter";
     auto metadata = read_metadata(models.front(), part + ".safetensors");
     if (part == "dit") adapters_in(models, precision).record_in(metadata);
+    if (part == "adapter") {
+      // An adapter's summary holds only for the tensors of its own file.
+      const model::ModelFolder& first = models.front();
+      metadata = models.size() > 1 ? model::adapter_metadata({})
+                                   : read_metadata(first, model::weights_name(first, part));
+    }
     checkpoint::write_lazy_weights(
         model::raw_weights_file(folder, part), mean_of(models, part), metadata,
         {keeps_dtype ? std::nullopt : precision, checkpoint::SourcePages::release});
@@ -236,9 +243,10 @@ void copy_weights(const model::ModelFolder& from, const fs::path& to,
 void copy_all_but_dit(const model::ModelFolder& from, const fs::path& to, bool raw) {
   for (const std::string part : {"projector", "decoder", "adapter"}) {
     if (part == "adapter" && !has_file(from, "adapter.safetensors")) continue;
-    checkpoint::write_safetensors(model::raw_weights_file(to, part),
-                                  read_weights(from, model::weights_name(from, part, raw)),
-                                  read_metadata(from, part + ".safetensors"));
+    const std::string file = model::weights_name(from, part, raw);
+    checkpoint::write_safetensors(
+        model::raw_weights_file(to, part), read_weights(from, file),
+        read_metadata(from, part == "adapter" ? file : part + ".safetensors"));
   }
   model::copy_fixed_weights(from, to);
 }

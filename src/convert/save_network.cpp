@@ -10,12 +10,26 @@
 #include "model/model_files.h"
 #include "model/model_folder.h"
 #include "model/oasis/adapter.h"
+#include "model/oasis/adapter_summary.h"
 #include "model/oasis/network.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "trainable/lora_record.h"
 
 namespace oasis::convert {
+namespace {
+
+/// Summarises the adapter of `network` on an input of the size with which `source` was trained.
+std::string summary_to_save(const model::Network& network, const model::ModelFolder& source) {
+  const auto earlier = stored_summary(source, "adapter.safetensors");
+  model::AdapterSummariser summariser(network.about, network.dit->parameters().front().device());
+  std::string summary = summariser.summarise(adapter_state(*network.adapter),
+                                             earlier ? earlier->size : model::kDefaultLqSize);
+  if (summary.empty()) warn_of_missing_summary(network.about, summariser.problem());
+  return summary;
+}
+
+}  // namespace
 
 void save_network(const model::Network& network, const model::ModelFolder& source,
                   const std::filesystem::path& out, bool as_trained) {
@@ -34,6 +48,8 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
     checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
     if (as_trained && part == "projector" && !network.about.encodes_lq) {
       metadata["origin"] = "trained";
+    } else if (part == "adapter") {
+      metadata = model::adapter_metadata(summary_to_save(network, source));
     } else if (has_file(source, original)) {
       metadata = part == "dit" ? train::result_dit_metadata(source, /*dit_learns=*/true)
                                : read_metadata(source, original);

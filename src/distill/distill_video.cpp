@@ -15,6 +15,7 @@
 #include "infer/run/models.h"
 #include "jobs/resume/journal.h"
 #include "media/stream_address.h"
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -73,19 +74,22 @@ bool is_teachers_work(const jobs::DistillationJob& job, const std::string& teach
 /// Whether the folder `student` exists and matches the fingerprint. Throws if it does not match and
 /// may not be overwritten; a folder without a record is never overwritten.
 bool has_learned(const fs::path& student, const infer::Fingerprint& facts,
-                 const catalogue::SettingsHash& settings, bool overwrite) {
+                 const infer::ModelRecord& teacher, bool overwrite) {
   if (!fs::exists(student)) return false;
   const std::string before = read_record(student).facts;
   const bool matches = facts.matches(before);
-  if (matches && settings.accepts(infer::settings_of_mark(before), "delete " + student.string())) {
+  const std::string redo = "delete " + student.string();
+  if (matches && teacher.settings.accepts(infer::settings_of_mark(before), redo) &&
+      infer::accepts_adapter(infer::adapter_of_mark(before), teacher.adapter, redo)) {
     return true;
   }
   if (overwrite && !before.empty()) return false;
-  throw Error(ExitCode::usage,
-              fmt::format("{} already exists, and was {}: {}", student.string(),
-                          matches ? "distilled with other settings in model.yaml"
-                                  : "not distilled from this model on this video",
-                          before.empty() ? "move or delete it" : "--overwrite replaces it"));
+  throw Error(
+      ExitCode::usage,
+      fmt::format("{} already exists, and was {}: {}", student.string(),
+                  matches ? "distilled with other settings in model.yaml, or another adapter"
+                          : "not distilled from this model on this video",
+                  before.empty() ? "move or delete it" : "--overwrite replaces it"));
 }
 
 }  // namespace
@@ -96,17 +100,20 @@ std::string distill_video(const jobs::DistillationJob& job, const LikeOptions& l
   }
   if (is_teachers_work(job, like.teacher)) return like.teacher;
   const auto teacher = infer::find_models(like.teacher, job.denoise);
-  const catalogue::SettingsHash settings(teacher);
+  const infer::ModelRecord of_teacher{
+      .text = like.teacher,
+      .settings = catalogue::SettingsHash(teacher),
+      .adapter = model::summarise_adapter(teacher, job.loading.device)};
   const infer::Fingerprint facts = student_fingerprint(job, infer::model_identity(teacher));
   const fs::path student = name_beside(job.output, ".student");
-  if (has_learned(student, facts, settings, job.writing.overwrite)) {
+  if (has_learned(student, facts, of_teacher, job.writing.overwrite)) {
     log::info("reusing {}, already distilled on this video from {}", student.string(),
               like.teacher);
     return student.string();
   }
   const fs::path work = name_beside(student, ".part");
-  if (!has_learned(work, facts, settings, true)) {
-    start_work(work, facts.mark({like.teacher, settings}));
+  if (!has_learned(work, facts, of_teacher, true)) {
+    start_work(work, facts.mark(of_teacher));
   }
   try {
     DistillationRun distillation(job, like, work);

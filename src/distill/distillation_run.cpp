@@ -77,7 +77,8 @@ DistillationRun::DistillationRun(const jobs::DistillationJob& job, const LikeOpt
       like_(like),
       folder_(std::move(folder)),
       device_(job.loading.device),
-      teacher_(open_clip_teacher(like.teacher, device_, job.denoise)) {
+      teacher_(
+          open_clip_teacher(like.teacher, device_, job.denoise, job.loading.allow_edited_adapter)) {
   const auto reader = open_video();
   const media::VideoInfo& info = reader->info();
   const jobs::Size source{info.width, info.height};

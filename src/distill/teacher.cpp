@@ -25,10 +25,12 @@ at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
 }  // namespace
 
 ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
-                              std::optional<double> denoise) {
+                              std::optional<double> denoise, bool allow_edited_adapter) {
   const auto folders = infer::find_models(name, denoise);
   const auto models = std::make_shared<infer::Models>(
-      infer::open_models(folders, {device, precision_from("", device)}));
+      infer::open_models(folders, {.device = device,
+                                   .precision = precision_from("", device),
+                                   .allow_edited_adapter = allow_edited_adapter}));
   infer::UpscaleRequest request;
   request.scene.stabilise = false;
   const auto run =

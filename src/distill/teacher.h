@@ -23,7 +23,8 @@ struct ClipTeacher {
 /// Opens any model that `oasis-infer --model` accepts, and downloads it if necessary. For
 /// `denoise`, see `infer::find_models`. Throws `oasis::Error` if the model cannot be used.
 ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
-                              std::optional<double> denoise = {});
+                              std::optional<double> denoise = {},
+                              bool allow_edited_adapter = false);
 
 /// Like `open_clip_teacher`, for the targets of `oasis-data pack`. Throws `oasis::Error` (usage) if
 /// the model's scale is not `scale`.

@@ -43,7 +43,8 @@ struct FileOptions : infer::UpscaleRequest {
   std::string devices;       ///< Several devices instead of `device`; see `parse_device_list`.
   std::string precision;     ///< empty: the device's fastest precision
   std::string decoder_conv;  ///< winograd or direct; empty: winograd
-  int threads = 0;           ///< 0: one per CPU
+  bool allow_edited_adapter = false;
+  int threads = 0;  ///< 0: one per CPU
   media::ReaderOptions reading;
   media::FrameRange range;
   /// True if a folder's images are separate photos, false if they are the frames of a video. If

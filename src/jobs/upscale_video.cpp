@@ -80,12 +80,20 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
   record.settled[kVideoParts] = plan_video_parts(options, video);
   const std::string& program = video.plan.model_identity.program;
   if (!program.empty()) record.settled[kModelProgram] = program;
+  const std::string& adapter = video.plan.model_identity.adapter;
+  if (!adapter.empty()) record.settled[kModelAdapter] = adapter;
   Journal journal(folder, record.work, record.settled, input);
   const std::string redo = fmt::format("delete {} to start from scratch", folder.string());
   if (!video.plan.model_identity.settings.accepts(journal.settled(kModelSettings), redo)) {
     throw Error(ExitCode::usage,
                 fmt::format("--resume: this job began with other settings in model.yaml of {}: "
                             "restore them, or {}",
+                            video.plan.model, redo));
+  }
+  if (!infer::accepts_adapter(journal.settled(kModelAdapter), adapter, redo)) {
+    throw Error(ExitCode::usage,
+                fmt::format("--resume: this job began with other code in the adapter of {}: "
+                            "restore that code, or {}",
                             video.plan.model, redo));
   }
   infer::warn_of_changed_program(journal.settled(kModelProgram), redo);

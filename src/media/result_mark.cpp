@@ -22,7 +22,7 @@ using std::string_view_literals::operator""sv;
 constexpr auto kJpegEnd = "\xFF\xD9"sv;
 constexpr auto kPngEnd = "\0\0\0\0IEND\xAE\x42\x60\x82"sv;
 constexpr auto kMark = "OASIS "sv;
-constexpr std::size_t kMaxTrailerBytes = 256, kLengthDigits = 14;
+constexpr std::size_t kMaxTrailerBytes = 1024, kLengthDigits = 14;
 
 /// Wraps `text` in a PNG tEXt chunk.
 std::string png_text(const std::string& text) {

@@ -9,7 +9,7 @@ namespace oasis::media {
 bool is_complete_png(const std::filesystem::path& path);
 
 /// Appends a trailer to a finished file (PNG, JPEG, OpenEXR, MP4, MOV, Matroska, WebM) that marks
-/// it as OASIS's output and stores `work`, a word of up to 200 bytes, and the file size. In an
+/// it as OASIS's output and stores `work`, a word of up to 950 bytes, and the file size. In an
 /// image sequence the last frame is marked. Players ignore the trailer. Throws `Error` (`failed`).
 void mark_result(const std::filesystem::path& result, const std::string& work);
 

@@ -110,8 +110,12 @@ std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptio
   std::vector<std::unique_ptr<ClipModel>> copies;
   copies.push_back(std::move(model));
   for (const c10::Device device : options.others) {
-    copies.push_back(family.open(
-        folder, {device, options.precision, options.options, {}, options.direct_convolution}));
+    copies.push_back(family.open(folder, {device,
+                                          options.precision,
+                                          options.options,
+                                          {},
+                                          options.direct_convolution,
+                                          options.allow_edited_adapter}));
   }
   return std::make_unique<ModelCopies>(std::move(copies));
 }

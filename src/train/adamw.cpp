@@ -380,6 +380,24 @@ checkpoint::StateDict AdamW::gather(const std::string& what, bool everywhere) co
   return result;
 }
 
+checkpoint::StateDict AdamW::gather_below(const std::string& prefix,
+                                          const std::string& what) const {
+  if (!pieces_.contains(what)) return {};
+  const std::vector<Overlap> own = overlaps(ends_, comm_->rank() * shard_, shard_);
+  checkpoint::StateDict result;
+  for (std::size_t i = 0; i < parameters_.size(); ++i) {
+    const auto& [name, parameter] = parameters_[i];
+    if (!name.starts_with(prefix)) continue;
+    // Each rank fills in the elements that it holds, so the sum is the whole tensor.
+    at::Tensor whole = at::zeros(parameter.sizes(), at::device(device_).dtype(at::kFloat));
+    const auto part = std::ranges::find(own, i, &Overlap::tensor);
+    if (part != own.end()) part->of_tensor(whole).copy_(part->of_range(pieces_.at(what)));
+    comm_->all_reduce_sum(whole);
+    result[name.substr(prefix.size())] = whole.cpu();
+  }
+  return result;
+}
+
 checkpoint::StateDict AdamW::shard() const {
   checkpoint::StateDict piece = pieces_;
   piece.emplace("updates", at::tensor(updates_, at::kLong));

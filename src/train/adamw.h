@@ -146,6 +146,9 @@ class AdamW {
   /// asks for a moving average that is not kept. A call of all ranks. A single rank's offloaded
   /// state is not copied, so the next step changes the result.
   checkpoint::StateDict gather(const std::string& what, bool everywhere = false) const;
+  /// Like `gather` with `everywhere`, but only for the parameters whose names start with `prefix`,
+  /// which the returned names lack.
+  checkpoint::StateDict gather_below(const std::string& prefix, const std::string& what) const;
 
   /// This rank's piece of a checkpoint: those four, and "updates" (AdamW steps really made). With
   /// the number of steps they restore this object. "critic_updates" is added if that count differs,

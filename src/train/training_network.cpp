@@ -7,10 +7,20 @@
 #include "catalogue/saved_runs.h"
 #include "convert/save_network.h"
 #include "model/oasis/network.h"
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 #include "train/ridge.h"
 
 namespace oasis::train {
+namespace {
+
+model::Network load_for_training(const model::ModelFolder& source,
+                                 const model::LoadOptions& options) {
+  warn_of_edited_adapter(source, options.device, model::WeightsChoice::raw);
+  return model::Network::load(source, options, model::WeightsChoice::raw);
+}
+
+}  // namespace
 
 TrainingNetwork::TrainingNetwork(const std::filesystem::path& folder,
                                  const model::LoadOptions& options)
@@ -18,7 +28,7 @@ TrainingNetwork::TrainingNetwork(const std::filesystem::path& folder,
 
 TrainingNetwork::TrainingNetwork(const model::ModelFolder& source,
                                  const model::LoadOptions& options)
-    : Network(load(source, options, model::WeightsChoice::raw)),
+    : Network(load_for_training(source, options)),
       source_(std::make_shared<model::ModelFolder>(source)),
       options_(options) {
   if (about.head_map) dit->set_head_patterns(about.head_map->layers, about.window);

@@ -18,6 +18,9 @@ namespace oasis::train {
 /// name.
 inline constexpr const char* kBicubicScores = "bicubic";
 
+/// A run whose adapter's code was edited lists in this setting the steps after which it was.
+inline constexpr const char* kAdapterEditsSetting = "adapter edited after step";
+
 enum class Verdict : std::uint8_t { better, inconclusive, best_is_better, not_better };
 
 /// How a run's final model (`model/`) scores against the model that the run started from.

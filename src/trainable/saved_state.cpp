@@ -169,6 +169,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
   if (!state.settings.empty()) json["settings"] = state.settings;
   if (!state.training_set.empty()) json["training_set"] = state.training_set;
   if (!state.adapter.empty()) json["adapter"] = state.adapter;
+  if (!state.adapter_summaries.empty()) json["adapter_summaries"] = state.adapter_summaries;
   if (!state.held_out.empty()) json["held_out"] = state.held_out;
   if (state.composition) {
     json["extensions"] = state.composition->extensions;
@@ -219,6 +220,7 @@ TrainingState read_state(const fs::path& folder) {
     state.config = json.at("config");
     state.precision = saved_precision(json);
     state.adapter = json.value("adapter", "");
+    state.adapter_summaries = json.value("adapter_summaries", state.adapter_summaries);
     state.settings = json.value("settings", state.settings);
     state.training_set = json.value("training_set", "");
     state.held_out = json.value("held_out", state.held_out);

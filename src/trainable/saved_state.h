@@ -75,6 +75,9 @@ struct TrainingState {
   std::map<std::string, std::string> settings = {};
   std::string training_set = {};  ///< see `DataConfig::identity`
   bool astray = false;            ///< whether the run seemed to be diverging; see `RunHealth`
+  /// The `model::AdapterSummary::text` of the adapter with its "master" and with its "ema" weights.
+  /// Empty in checkpoints of releases up to 0.16.0, and for an adapter that gives none.
+  std::map<std::string, std::string> adapter_summaries = {};
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

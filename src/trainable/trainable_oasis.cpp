@@ -11,6 +11,7 @@
 #include "core/precision.h"
 #include "model/model_files.h"
 #include "model/oasis/adapter.h"
+#include "model/oasis/adapter_summary.h"
 #include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 #include "trainable/lora_record.h"
@@ -108,11 +109,12 @@ void TrainableOasis::set_training_mode(bool training) {
   if (network_.adapter) network_.adapter->train(training && latent_learns_);
 }
 
-void TrainableOasis::save_adapter(const fs::path& file,
-                                  const checkpoint::StateDict& trained) const {
+void TrainableOasis::save_adapter(const fs::path& file, const checkpoint::StateDict& trained,
+                                  const std::string& kind) const {
   checkpoint::StateDict state = checkpoint::below_prefix(trained, "adapter.");
   state.merge(adapter_state(*network_.adapter));
-  checkpoint::write_safetensors(file, state);
+  const std::string summary = adapter_summaries_.contains(kind) ? adapter_summaries_.at(kind) : "";
+  checkpoint::write_safetensors(file, state, model::adapter_metadata(summary));
 }
 
 void TrainableOasis::freeze(const std::string& part) {
@@ -272,9 +274,9 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
     checkpoint::write_lazy_weights(folder / fmt::format("{}_ema.safetensors", name),
                                    part(name, ema), metadata);
   }
-  if (network_.adapter) save_adapter(model::raw_weights_file(folder, "adapter"), master);
+  if (network_.adapter) save_adapter(model::raw_weights_file(folder, "adapter"), master, "master");
   if (!checkpoint::below_prefix(ema, "adapter.").empty()) {
-    save_adapter(model::averaged_weights_file(folder, "adapter"), ema);
+    save_adapter(model::averaged_weights_file(folder, "adapter"), ema, "ema");
   }
   if (lora_) {
     const auto record_of = [&](bool raw) {

@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -93,12 +94,17 @@ class TrainableOasis final : public TrainableModel {
   /// the caller must restore trained weights from the optimizer.
   void round_as_stored(bool on);
 
+  /// Sets the `TrainingState::adapter_summaries` that `save` writes into the adapter's files.
+  void set_adapter_summaries(std::map<std::string, std::string> summaries) {
+    adapter_summaries_ = std::move(summaries);
+  }
   void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
             const checkpoint::StateDict& ema, const std::string& provenance) const override;
 
  private:
   void add_adapter(std::uint64_t seed, c10::Device device);
-  void save_adapter(const std::filesystem::path& file, const checkpoint::StateDict& trained) const;
+  void save_adapter(const std::filesystem::path& file, const checkpoint::StateDict& trained,
+                    const std::string& kind) const;
 
   /// Returns the original values, from the start model's files, of the `parameters` that loading
   /// rounded to bf16.
@@ -113,6 +119,7 @@ class TrainableOasis final : public TrainableModel {
   checkpoint::StateDict exact_frozen_;
   /// The metadata to write into the saved DiT and LoRA files; see lora_record.h.
   checkpoint::SafetensorsMetadata dit_metadata_, lora_record_;
+  std::map<std::string, std::string> adapter_summaries_;
 };
 
 }  // namespace oasis::train

@@ -2,12 +2,9 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "checkpoint/safetensors.h"
-#include "core/files/file_hash.h"
-#include "core/files/input_identity.h"
 #include "released.h"
 #include "support/paths.h"
 
@@ -75,7 +72,7 @@ TEST_P(LoraStages, ARunAndAPackKeepThePairsOfListedFolders) {
 }
 
 TEST_P(LoraStages, AChangedProgramKeepsFinishedFramesWithAWarning) {
-  const std::string changed = "warning: this program has changed";
+  const std::string changed = "warning: the model's adapter cannot be compared";
   EXPECT_THAT(with_adapter("infer clips upscaled"),
               testing::AllOf(HasSubstr(changed), testing::ContainsRegex("done before +1")));
   EXPECT_THAT(with_adapter("infer clips/a.mkv job/out.mkv --codec ffv1 --resume --part-frames 1 "
@@ -83,17 +80,13 @@ TEST_P(LoraStages, AChangedProgramKeepsFinishedFramesWithAWarning) {
               testing::AllOf(HasSubstr(changed), HasSubstr("resuming after 1 finished")));
 }
 
-TEST_P(LoraStages, OnlyAChangedProgramScoresAgain) {
-  EXPECT_THAT(with_adapter("eval --dataset set --output scored --frames 0:1 --metrics psnr "
-                           "--no-check-content"),
-              HasSubstr("this program has changed"));
-
-  const fs::path file = fs::directory_iterator(folder_ / "routing/statistics")->path();
-  auto statistics = nlohmann::json::parse(read_file(file));
+TEST_P(LoraStages, WorkThatRecordsNoSummaryOfItsAdapterIsScoredAgainOnce) {
+  const std::string eval =
+      "eval --dataset set --output scored --frames 0:1 --metrics psnr --no-check-content";
   const std::string route = "route --videos videos --frames 5 --out routing";
-  EXPECT_THAT(with_adapter(route), HasSubstr("this program has changed"));
-  statistics.at("program") = short_hash(file_hash(test::bin_dir() + "/compat_adapter"));
-  write_file(file, statistics.dump());
+  EXPECT_THAT(with_adapter(eval), HasSubstr("may have changed"));
+  EXPECT_THAT(with_adapter(eval), HasSubstr("already upscaled"));
+  EXPECT_THAT(with_adapter(route), HasSubstr("may have changed"));
   EXPECT_THAT(with_adapter(route), HasSubstr("(1 from an earlier run"));
 }
 

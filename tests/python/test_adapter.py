@@ -4,7 +4,6 @@ import copy
 import gc
 import json
 import random
-import sys
 import weakref
 from collections.abc import Mapping
 from pathlib import Path
@@ -17,7 +16,7 @@ from torch import Tensor, nn
 
 import oasis_vsr as ov
 from small_run import logged, train, weights, write_test_set
-from support import read_safetensors, run, shell
+from support import read_safetensors, shell
 
 pytestmark = pytest.mark.usefixtures("training_inputs")
 SELECT = "adapter.name=probe"
@@ -128,7 +127,8 @@ def test_an_adapter_and_a_loss_draw_different_numbers() -> None:
         drawn.extend([random.random(), np.random.rand()])
         return x
 
-    ov.register_adapter("probe", type("Drawing", (Probe,), {"after_projector": lambda self, z_l, lq: draw(z_l)}))
+    hooks = {"after_projector": lambda self, z_l, lq: draw(z_l) if self.training else z_l}
+    ov.register_adapter("probe", type("Drawing", (Probe,), hooks))
     train(SELECT, "train.steps=1", losses=lambda _: {"drawing": lambda inputs: draw(inputs.video.mean())})
     assert len(set(drawn)) == len(drawn) >= 8
 
@@ -144,30 +144,79 @@ def test_a_complex_parameter_is_refused_by_name() -> None:
         train(SELECT)
 
 
-def test_the_file_of_the_class_that_a_function_returns_counts_as_code() -> None:
-    # In this process, other tests have defined adapters without a file, whose hash is random.
-    Path("paper.py").write_text(
-        "import importlib, pathlib, torch, oasis_vsr as ov\n"
-        "torch.ops.oasis.register_adapter = lambda name, code: print(code)\n"
-        "for comment in 'aab':\n"
-        "    pathlib.Path('layers.py').write_text(f'import oasis_vsr\\nclass A(oasis_vsr.Adapter): ...  # {comment}')\n"
-        "    importlib.invalidate_caches()\n"
-        "    import layers\n"
-        "    ov.register_adapter('a', lambda *_: layers.A())\n"
-    )
-    first, again, edited = run(sys.executable, "-s", "paper.py").split()
-    assert first == again != edited
+class Edited(Probe):
+    def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+        return super().after_step(z_h, z_l) + 300 * z_l
 
 
-@pytest.mark.filterwarnings("ignore:nothing was trained")
-def test_a_finished_run_warns_of_an_edited_script(
-    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
-    for text in ("first", "first", "edited"):
-        Path("paper.py").write_text(text)
-        train(SELECT, "train.steps=1", resume=True)
-        assert ("the script has changed" in capfd.readouterr().err) == (text == "edited")
+def test_an_edited_adapter_is_refused_unless_that_is_allowed() -> None:
+    model, lq = train(SELECT, "train.steps=1").model, torch.rand(5, 3, 16, 16)
+    Path("run/script.py").touch()
+    ov.register_adapter("probe", Edited)
+    refusal = r"adapter 'probe' has changed .*after_step differs .*run/script\.py.* allow_edited_adapter=True"
+    with pytest.raises(ValueError, match=refusal):
+        ov.upscale(lq, model)
+    with pytest.raises(ValueError, match=refusal):
+        ov.load(model)
+    ov.upscale(lq, model, allow_edited_adapter=True)
+    copy.deepcopy(ov.load(model, allow_edited_adapter=True)).save("accepted")
+    ov.load("accepted")
+    ov.register_adapter("probe", Probe)
+    with pytest.raises(ValueError, match="has changed"):
+        ov.load("accepted")
+
+
+def test_a_changed_sign_is_an_edit_but_a_new_setting_or_bf16_is_not(capfd: pytest.CaptureFixture[str]) -> None:
+    class Later(Probe):
+        default_sign = 1
+
+        def __init__(self, settings: Mapping[str, Any], dit: ov.DitSizes) -> None:
+            super().__init__(settings, dit)
+            self.gain *= settings.get("sign", self.default_sign)
+
+        def after_block(self, tokens: Tensor, block: int, grid: ov.TokenGrid) -> Tensor:
+            with torch.autocast("cpu", torch.bfloat16):
+                return super().after_block(tokens, block, grid)
+
+    model = train(SELECT, "train.steps=1").model
+    ov.register_adapter("probe", Later)
+    ov.load(model, dtype=torch.bfloat16)
+    Later.default_sign = -1
+    with pytest.raises(ValueError, match="after_block differs by 200%"):
+        ov.load(model)
+    assert "not checked" not in capfd.readouterr().err
+
+
+def test_the_check_leaves_the_generators_of_python_alone() -> None:
+    def draws_after_loading(allowed: bool) -> tuple[float, float]:
+        random.seed(3)
+        np.random.seed(3)
+        ov.load(model, allow_edited_adapter=allowed)
+        return random.random(), np.random.rand()
+
+    model = train(SELECT, "train.steps=1").model
+    assert draws_after_loading(False) == draws_after_loading(True)
+
+
+def test_a_factory_may_always_return_the_same_instance(capfd: pytest.CaptureFixture[str]) -> None:
+    made: list[Probe] = []
+
+    def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
+        made.append(Probe(settings, dit))
+        return made[0]
+
+    ov.register_adapter("probe", make)
+    train(SELECT, "optimizer.ema=0.9", "train.save_every=1")
+    assert capfd.readouterr().err.count("its instances share tensors") == 1
+
+
+def test_compare_marks_a_run_that_was_resumed_with_an_edited_adapter() -> None:
+    settings = SELECT, write_test_set()
+    train(*settings, "train.steps=1")
+    ov.register_adapter("probe", Edited)
+    train(*settings, resume=True)
+    shell("oasis-eval --compare run --table table.md")
+    assert "the adapter of run was edited during its training, after step 1" in Path("table.md").read_text()
 
 
 @pytest.mark.filterwarnings("ignore:nothing was trained")
@@ -178,16 +227,17 @@ def test_a_finished_run_keeps_its_scores_after_its_adapter_is_edited() -> None:
     settings = SELECT, "train.steps=1", write_test_set()
     train(*settings)
     before = means()
-    ov.register_adapter("probe", type("Edited", (Probe,), {"after_step": lambda self, z_h, z_l: 300 * z_l}))
+    Path("run/evaluation/set/a.mkv").unlink()
+    ov.register_adapter("probe", Edited)
+    train(*settings, "evaluation.metrics=[psnr, ssim]", resume=True)
+    assert means() == before
+
+    # Without a summary, as in the runs of earlier releases, the edit goes unnoticed.
+    (state,) = Path("run/checkpoints").glob("*/state.json")
+    state.write_text(json.dumps(json.loads(state.read_text()) | {"adapter_summaries": {}}))
     train(*settings, "evaluation.metrics=[psnr, ssim]", resume=True)
     assert "ssim_y" in means()
     assert means()["psnr_rgb"] == before["psnr_rgb"]
-    Path("run/evaluation/set/a.mkv").unlink()
-    train(*settings, "evaluation.metrics=[psnr, edges]", resume=True)
-    assert means()["psnr_rgb"] == before["psnr_rgb"]
-    ov.register_adapter("probe", Probe)
-    train(*settings, "evaluation.metrics=[psnr, edges]", resume=True)
-    assert "edges" in means()
 
 
 class Merging(ov.Adapter):
@@ -251,26 +301,6 @@ def test_an_adapter_may_merge_its_weights_in_evaluation_mode() -> None:
     network.save("saved")
     for twin in (ov.load("saved"), copy.deepcopy(network), copy.deepcopy(network.train())):
         torch.testing.assert_close(twin(lq.transpose(0, 1)[None]), frames[1])
-
-
-def test_scoring_with_an_edited_adapter_warns_and_keeps_the_earlier_scores(monkeypatch: pytest.MonkeyPatch) -> None:
-    script = f"""
-import sys, oasis_vsr as ov
-sys.path.append({str(Path(__file__).parent)!r})
-from test_adapter import Probe
-ov.register_adapter("probe", Probe)
-ov.main()
-"""
-    Path("paper.py").write_text(script)
-    monkeypatch.setattr(sys.modules["__main__"], "__file__", "paper.py")
-    write_test_set()
-    train(SELECT, "train.steps=1")
-    command = f"{sys.executable} -s paper.py eval --model run/model --dataset set --metrics psnr --out out --device cpu"
-    assert "another script" not in shell(command)
-    before = Path("out/set.json").read_text()
-    Path("paper.py").write_text(script.replace("ov.main", "del Probe.after_step; ov.main"))
-    assert "run run/script.py instead" in shell(command)
-    assert Path("out/earlier-1/set.json").read_text() == before
 
 
 def test_hooks_that_are_not_overridden_are_not_called(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -37,7 +37,8 @@ def test_the_example_goes_from_training_to_the_table() -> None:
     paper(scoring)
     assert clip.stat().st_mtime_ns == made_at
     script.write_text(script.read_text().replace("return tokens + ", "return tokens + 100 * "))
-    paper(scoring)
+    assert "after_block differs" in paper(scoring, status=2)
+    paper(f"{scoring} --allow-edited-adapter")
     assert clip.stat().st_mtime_ns != made_at
 
     paper("eval --model bicubic --dataset set --metrics psnr,flicker --output bicubic")

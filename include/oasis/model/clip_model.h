@@ -27,6 +27,9 @@ struct LoadOptions {
   std::vector<c10::Device> others = {};
   /// On a GPU in 16 bits, the Wan decoder convolves directly instead of by Winograd along time.
   bool direct_convolution = false;
+  /// Loads a model even if its adapter's code has changed since it was saved, which is otherwise an
+  /// error (`--allow-edited-adapter`).
+  bool allow_edited_adapter = false;
 };
 
 /// What the driver must respect when it cuts a video into clips for a model.

@@ -27,9 +27,9 @@ enum class WeightsChoice : std::uint8_t;
 /// `requires_grad_()` was called. Only one thread at a time may use an object.
 struct Network {
   /// Loads the weights that inference uses (the EMA, if the folder has one), and each head's
-  /// attention pattern from the folder's `head_map.yaml`. Only the device and precision of
-  /// `options` are used. Throws `oasis::Error` that names what is missing or mismatched, such as an
-  /// unregistered attention pattern or adapter.
+  /// attention pattern from the folder's `head_map.yaml`. Of `options`, only the device, the
+  /// precision and `allow_edited_adapter` are used. Throws `oasis::Error` that names what is
+  /// missing or mismatched, such as an unregistered attention pattern or an edited adapter.
   static Network load(const std::filesystem::path& folder, const LoadOptions& options = {});
 
   Network(Network&& other) noexcept;

@@ -118,6 +118,7 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
       ->option_text("N")
       ->needs(model);
   add_decoder_conv_option(app, decoder_conv)->needs(model);
+  add_edited_adapter_option(app, sets.model.loading.allow_edited_adapter)->needs(model);
   add_offline_option(app);
 }
 
@@ -358,7 +359,8 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
       .precision = upscales && given.precision.empty()
                        ? jobs::default_precision(options.sets.model.name, {}, evaluation.device)
                        : precision_from(given.precision, evaluation.device),
-      .direct_convolution = given.decoder_conv == "direct"};
+      .direct_convolution = given.decoder_conv == "direct",
+      .allow_edited_adapter = options.sets.model.loading.allow_edited_adapter};
   if (given.metrics.empty() && !options.output.empty()) {
     log::info("protocol {}; default metrics: {}", given.protocol,
               fmt::join(evaluation.metrics, ", "));

@@ -244,6 +244,7 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
       ->excludes(app.get_option("--device"));
   add_precision_option(app, options.precision);
   add_decoder_conv_option(app, options.decoder_conv);
+  add_edited_adapter_option(app, options.allow_edited_adapter);
   add_threads_option(app, options.threads);
   app.add_option_function<std::string>(
          "--encoder-threads",

@@ -1,25 +1,9 @@
 #include "core/files/program_hash.h"
 
-#include <map>
-#include <mutex>
-
 #include "core/files/input_identity.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
-namespace {
-
-struct InterpretedCode {
-  std::mutex mutex;
-  std::map<std::string, std::string> hashes;
-};
-
-InterpretedCode& interpreted_code() {
-  static InterpretedCode code;
-  return code;
-}
-
-}  // namespace
 
 std::string program_hash() {
   static const std::string of_executable = [] {
@@ -31,17 +15,7 @@ std::string program_hash() {
       return short_hash(file_stamp(executable));
     }
   }();
-  InterpretedCode& code = interpreted_code();
-  const std::lock_guard lock(code.mutex);
-  std::string hash = of_executable;
-  for (const auto& [name, of_code] : code.hashes) hash = short_hash(hash.append(of_code));
-  return hash;
-}
-
-void add_to_program_hash(const std::string& name, const std::string& hash) {
-  InterpretedCode& code = interpreted_code();
-  const std::lock_guard lock(code.mutex);
-  code.hashes[name] = hash;
+  return of_executable;
 }
 
 }  // namespace oasis

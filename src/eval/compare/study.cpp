@@ -211,6 +211,11 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
       notes.push_back(fmt::format("{} has no scores on this set", source.path.string()));
       continue;
     }
+    if (const std::string steps = setting_of(source, train::kAdapterEditsSetting, "never");
+        steps != "never") {
+      notes.push_back(fmt::format("the adapter of {} was edited during its training, after step {}",
+                                  source.run.string(), steps));
+    }
     if (results.empty() || results.back().method != source.label) seeds.emplace_back();
     seeds.back().push_back(setting_of(source, "seed", ""));
     results.push_back(std::move(source.results.at(name)));

@@ -9,6 +9,7 @@
 
 #include "core/files/folder_search.h"
 #include "media/result_mark.h"
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
@@ -23,9 +24,11 @@ bool holds_other_results(const fs::path& file, const infer::ModelRecord& model) 
   if (std::error_code error; !fs::is_regular_file(file, error)) return false;
   auto versions = read_results(file).versions;
   const std::string settings = versions["model_settings"];
-  const std::string program = versions["model_program"];  // An edited adapter is another model.
+  const std::string program = versions["model_program"];
   return versions["model"] != model.text || (!program.empty() && program != model.program) ||
-         (!settings.empty() && settings != model.settings.text());
+         (!settings.empty() && settings != model.settings.text()) ||
+         model::match_adapter(versions["model_adapter"], model.adapter) !=
+             model::AdapterMatch::same;
 } catch (const Error&) {
   return true;  // An unreadable file is kept as well.
 }

@@ -67,6 +67,7 @@ std::pair<SetResult, ExitCode> complete_set_result(const ListedSet& set, Upscale
   done.result.versions["model"] = model.text;
   done.result.versions["model_settings"] = model.settings.text();
   if (!model.program.empty()) done.result.versions["model_program"] = model.program;
+  if (!model.adapter.empty()) done.result.versions["model_adapter"] = model.adapter;
   done.result.published = set.published;
   fit_published_rows(done.result);
   if (std::string note = describe_other_clip_count(done.result); !note.empty()) {

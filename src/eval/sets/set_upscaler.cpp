@@ -103,11 +103,15 @@ std::int64_t finished_frames(const fs::path& output, infer::Fingerprint work,
     log::info("{} is from another input, model or settings; replacing it", output.string());
     return 0;
   }
-  if (model.program.empty() || model.program == infer::program_of_mark(found)) return frames;
+  if ((model.program.empty() || model.program == infer::program_of_mark(found)) &&
+      model::match_adapter(infer::adapter_of_mark(found), model.adapter) ==
+          model::AdapterMatch::same) {
+    return frames;
+  }
   static std::atomic_bool said = false;
   if (!said.exchange(true)) {
     log::info(
-        "this program has changed since it upscaled the clips, and the model runs its code: "
+        "the model runs this program's code, which may have changed since the clips were upscaled: "
         "upscaling and scoring them again");
   }
   return 0;
@@ -129,6 +133,7 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
   const model::LoadOptions& loading = model_.loading;
   const auto folders = infer::find_models(model_.name);
   const infer::SceneSettings& scene = model_.scene;
+  identity_.adapter = model::summarise_adapter(folders, loading.device);
   models_ = infer::open_models(folders, loading);
   inspect_models();
   identity_.settings = catalogue::SettingsHash(folders);

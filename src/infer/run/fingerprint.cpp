@@ -7,14 +7,15 @@
 #include <sstream>
 
 #include "core/files/program_hash.h"
+#include "model/user_code.h"
 #include "oasis/core/log.h"
 
 namespace oasis::infer {
 namespace {
 
-std::array<std::string, 7> fields_of_mark(const std::string& mark) {
+std::array<std::string, 8> fields_of_mark(const std::string& mark) {
   std::istringstream text(mark);
-  std::array<std::string, 7> fields;
+  std::array<std::string, 8> fields;
   // A student's record of version 1 is free text, which may hold commas.
   if (!mark.starts_with("2,") && !mark.starts_with(kDamagedMark)) return fields;
   for (std::string& field : fields) std::getline(text, field, ',');
@@ -34,14 +35,29 @@ void warn_of_changed_program(const std::string& stored, const std::string& redo)
   if (stored.empty() || stored == program_hash() || warned.exchange(true)) return;
   log::warn(
       "this program has changed since it upscaled the frames that are kept. If you have edited its "
-      "adapter, model or attention pattern, {}",
+      "model or attention pattern, {}",
       redo);
 }
 
+std::string adapter_of_mark(const std::string& mark) { return fields_of_mark(mark)[7]; }
+
+bool accepts_adapter(const std::string& stored, const std::string& now, const std::string& redo) {
+  static std::atomic_bool warned = false;
+  const model::AdapterMatch match = model::match_adapter(stored, now);
+  if (match == model::AdapterMatch::unknown && !warned.exchange(true)) {
+    log::warn(
+        "the model's adapter cannot be compared with the one that upscaled the frames that are "
+        "kept. If you have edited its code since, {}",
+        redo);
+  }
+  return match != model::AdapterMatch::edited;
+}
+
 std::string Fingerprint::mark(const ModelRecord& model) const {
+  std::string code = model.program;
+  if (!model.adapter.empty()) code += "," + model.adapter;
   return fmt::format("2,{},{},{},{},{}{}", options, request, short_hash(model.text),
-                     input.record(name), model.settings.text(),
-                     model.program.empty() ? "" : "," + model.program);
+                     input.record(name), model.settings.text(), code.empty() ? "" : "," + code);
 }
 
 Mismatch Fingerprint::compare(const std::string& stored,
@@ -50,8 +66,8 @@ Mismatch Fingerprint::compare(const std::string& stored,
   for (const std::string& old : {version1, released}) {
     if (!old.empty() && old.substr(start) == stored.substr(start)) return Mismatch::none;
   }
-  const auto [version, its_options, its_request, its_model, its_input, its_settings, its_program] =
-      fields_of_mark(stored.substr(start));
+  const auto [version, its_options, its_request, its_model, its_input, its_settings, its_program,
+              its_adapter] = fields_of_mark(stored.substr(start));
   if (version != "2") return Mismatch::unknown;
   if (its_options != options) return Mismatch::options;
   if (!(may_hash ? input.matches(its_input, name) : input.has_stamp(its_input, name))) {

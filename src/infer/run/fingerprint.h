@@ -10,13 +10,14 @@
 namespace oasis::infer {
 
 /// How a stored mark differs from a request. Marks of version 1 cannot tell, and give `unknown`.
-enum class Mismatch : std::uint8_t { none, options, input, model, settings, unknown };
+enum class Mismatch : std::uint8_t { none, options, input, model, settings, adapter, unknown };
 
 /// What stored work records of its model.
 struct ModelRecord {
   std::string text;  ///< see `model_identity`
   catalogue::SettingsHash settings = {};
   std::string program = {};  ///< see `model::user_code_hash`
+  std::string adapter = {};  ///< see `model::summarise_adapter`
 };
 
 /// Identifies a request, to decide whether an existing output or distilled network can be reused.
@@ -30,7 +31,8 @@ struct Fingerprint {
   std::string released = {};
 
   /// Returns the mark for a result of `model`. It hashes the input. The format is
-  /// "2,OPTIONS,REQUEST,MODEL,INPUT,SETTINGS", and ",PROGRAM" if the model has one.
+  /// "2,OPTIONS,REQUEST,MODEL,INPUT,SETTINGS", and ",PROGRAM" or ",PROGRAM,ADAPTER" if the model
+  /// has those.
   std::string mark(const ModelRecord& model) const;
 
   /// Compares a stored mark. If only its request differs, it still matches if its model is the one
@@ -53,6 +55,13 @@ std::string program_of_mark(const std::string& mark);
 /// Warns, once per process, if work that is kept has recorded another `ModelRecord::program` than
 /// this one. The warning ends with the advice `redo`.
 void warn_of_changed_program(const std::string& stored, const std::string& redo);
+
+/// Returns the `ModelRecord::adapter` of a mark; empty up to release 0.16.0.
+std::string adapter_of_mark(const std::string& mark);
+
+/// Whether frames that have recorded the `ModelRecord::adapter` `stored` may be kept. If the two
+/// cannot be compared, the frames are kept, with one warning that ends with the advice `redo`.
+bool accepts_adapter(const std::string& stored, const std::string& now, const std::string& redo);
 
 /// The prefix of a mark whose input was damaged. In version 1, it replaces the first characters.
 inline constexpr std::string_view kDamagedMark = "damaged:";

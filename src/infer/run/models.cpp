@@ -134,7 +134,7 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   models_.reset();
   const auto folders = find_models(name, denoise);
   identity_ = {model_identity(folders), catalogue::SettingsHash(folders),
-               model::user_code_hash(folders)};
+               model::user_code_hash(folders), model::summarise_adapter(folders, options.device)};
   steps_ = steps_of_runs(name, folders);
   models_ = std::make_shared<const Models>(open_models(folders, options));
   description_ = describe(*models_, folders);

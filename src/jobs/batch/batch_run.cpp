@@ -331,7 +331,7 @@ class BatchRun {
   std::shared_ptr<OutputClaim> claim_;  ///< The lock on the output, if there is only one.
   std::optional<model::LoadOptions> loading_;
   std::map<std::string, std::string> identities_;  ///< of the selected models, by name
-  std::map<std::string, catalogue::SettingsHash> settings_;
+  std::map<std::string, infer::ModelRecord> settings_;
   std::optional<PhotoMaker> photos_;
   std::string photo_model_;    ///< The name of the model that `photos_` uses.
   std::int64_t total_ = 0;     ///< The cost of all files that are not known to be done.

@@ -119,7 +119,7 @@ std::int64_t kilobytes(const fs::path& path) {
 
 void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
                      const std::function<std::string()>& selected, bool may_hash,
-                     const std::function<catalogue::SettingsHash(const std::string&)>& settings) {
+                     const std::function<infer::ModelRecord(const std::string&)>& settings) {
   const bool skip = options.resume || (rules.always_resumes && !options.writing.overwrite);
   const bool alone = rules.lock == BatchRules::Lock::output;
   std::error_code error;
@@ -129,9 +129,13 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
   infer::Mismatch mismatch =
       skip ? job.work.compare(work, selected, may_hash) : infer::Mismatch::unknown;
   constexpr const char* redo = "pass --overwrite without --resume";
-  if (mismatch == infer::Mismatch::none &&
-      !settings(infer::model_of_mark(work)).accepts(infer::settings_of_mark(work), redo)) {
-    mismatch = infer::Mismatch::settings;
+  if (mismatch == infer::Mismatch::none) {
+    const infer::ModelRecord model = settings(infer::model_of_mark(work));
+    if (!model.settings.accepts(infer::settings_of_mark(work), redo)) {
+      mismatch = infer::Mismatch::settings;
+    } else if (!infer::accepts_adapter(infer::adapter_of_mark(work), model.adapter, redo)) {
+      mismatch = infer::Mismatch::adapter;
+    }
   }
   job.done = mismatch == infer::Mismatch::none;
   if (job.done) infer::warn_of_changed_program(infer::program_of_mark(work), redo);
@@ -158,6 +162,7 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
       {infer::Mismatch::input, " with another input:"},
       {infer::Mismatch::model, " with another choice of model:"},
       {infer::Mismatch::settings, " with other settings in model.yaml:"},
+      {infer::Mismatch::adapter, " with other code in the model's adapter:"},
       {infer::Mismatch::unknown, skip ? " with other options or another input:"
                                       : ": --resume upscales only what is missing,"}};
   const char* remedy =

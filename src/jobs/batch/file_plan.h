@@ -37,6 +37,6 @@ std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& opt
 /// entry of `known_settings` for a `model_of_mark`.
 void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
                      const std::function<std::string()>& selected, bool may_hash,
-                     const std::function<catalogue::SettingsHash(const std::string&)>& settings);
+                     const std::function<infer::ModelRecord(const std::string&)>& settings);
 
 }  // namespace oasis::jobs

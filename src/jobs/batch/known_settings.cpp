@@ -1,15 +1,24 @@
 #include "jobs/batch/known_settings.h"
 
+#include <algorithm>
+
 #include "catalogue/install.h"
 #include "infer/run/models.h"
+#include "jobs/plan/job_plan.h"
+#include "model/user_code.h"
 #include "oasis/core/log.h"
 
 namespace oasis::jobs {
 
-std::map<std::string, catalogue::SettingsHash> known_settings(const FileOptions& options) {
-  std::map<std::string, catalogue::SettingsHash> known;
+std::map<std::string, infer::ModelRecord> known_settings(const FileOptions& options) {
+  std::map<std::string, infer::ModelRecord> known;
   const auto add = [&](const std::vector<model::ModelFolder>& folders) {
-    return known.try_emplace(short_hash(infer::model_identity(folders)), folders).first->second;
+    infer::ModelRecord record{infer::model_identity(folders), catalogue::SettingsHash(folders)};
+    // Choosing a device takes time, and only an adapter needs one.
+    if (std::ranges::any_of(folders, model::runs_own_adapter)) {
+      record.adapter = model::summarise_adapter(folders, loading_of(options).device);
+    }
+    return known.try_emplace(short_hash(record.text), record).first->second;
   };
   const std::string name = name_or(options.model, catalogue::default_model());
   const bool named = std::holds_alternative<NamedModel>(options.model);

@@ -66,7 +66,8 @@ model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoi
           precision_from(precision, devices.front()),
           options.model_options,
           {devices.begin() + 1, devices.end()},
-          given_or(options.decoder_conv, earlier.decoder_conv) == "direct"};
+          given_or(options.decoder_conv, earlier.decoder_conv) == "direct",
+          options.allow_edited_adapter};
 }
 
 /// Resolves the reader's options. Also sets the number of threads for tensor operations.

@@ -27,6 +27,8 @@ inline constexpr const char* kInputStamp = "state of the input";
 inline constexpr const char* kModelSettings = "model settings";
 /// The key of `ModelRecord::program`, in `Record::settled`.
 inline constexpr const char* kModelProgram = "model program";
+/// The key of `ModelRecord::adapter`, in `Record::settled`.
+inline constexpr const char* kModelAdapter = "model adapter";
 
 /// The state of a resumable run: `journal.json` in a folder next to the output, where the writer
 /// also keeps its finished parts.

@@ -11,6 +11,7 @@
 #include "model/oasis/network.h"
 #include "model/oasis/network_loads.h"
 #include "model/parameters.h"
+#include "model/user_code.h"
 #include "model/wan/large_dit.h"
 #include "model/weights_room.h"
 #include "oasis/core/error.h"
@@ -95,6 +96,7 @@ Network Network::uninitialised(const ModelDescription& description, const LoadOp
 }
 
 Network load_for_use(const ModelFolder& model, const LoadOptions& options) {
+  if (!options.allow_edited_adapter) refuse_edited_adapter(model, options.device);
   Network network = Network::load(model, options, WeightsChoice::averaged);
   const auto& map = network.about.head_map;
   if (map) network.dit->set_head_patterns(map->layers, network.about.window);

@@ -9,6 +9,7 @@
 
 #include "core/gpu_generation.h"
 #include "core/precision.h"
+#include "model/user_code.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/error.h"
 #include "oasis/model/adapter.h"
@@ -73,6 +74,7 @@ OasisModel::OasisModel(Network network, const LoadOptions& options)
 
 std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
                                              const LoadOptions& options) {
+  if (!options.allow_edited_adapter) refuse_edited_adapter(folder, options.device);
   return for_inference(Network::load(folder, options, WeightsChoice::averaged,
                                      /*with_decoder=*/true, /*only_folded=*/true),
                        options);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <random>
 #include <utility>
 
 #include "catalogue/saved_runs.h"
@@ -13,7 +14,6 @@
 #include "core/files/bundled_models.h"
 #include "core/files/file_hash.h"
 #include "core/files/output_claim.h"
-#include "core/files/program_hash.h"
 #include "core/files/write_file.h"
 #include "core/gpu_inventory.h"
 #include "core/interrupt.h"
@@ -22,6 +22,7 @@
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
 #include "model/model_files.h"
+#include "model/oasis/network.h"
 #include "model/user_code.h"
 #include "nn/attention/mask/block_mask.h"
 #include "nn/attention/mask/expression_pattern.h"
@@ -270,12 +271,18 @@ RouteReport route(const RouteOptions& requested) {
   const bool by_output = options.score == Score::output;
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
   const auto& pipeline = options.clip.pipeline;
-  const std::string user_code = pipeline && has_registered_operator(pipeline->options())
-                                    ? program_hash()
-                                    : model::user_code_hash(about, patterns);
+  const auto choice = options.on_base ? model::WeightsChoice::raw : model::WeightsChoice::averaged;
+  warn_of_edited_adapter(folder, devices.front(), choice);
+  const std::string adapter = summarise_adapter(folder, devices.front(), choice);
+  // Statistics of code whose edits cannot be noticed get an identity that no later run has.
+  const bool is_unchecked = adapter == model::kUnknownAdapter ||
+                            (pipeline && has_registered_operator(pipeline->options()));
+  const std::string user_code =
+      is_unchecked ? std::to_string(std::random_device()()) : model::user_code_hash(patterns);
   const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
                               fingerprint(options, model_options, folder, about, weights),
-                              catalogue::SettingsHash(std::vector{folder}), user_code);
+                              catalogue::SettingsHash(std::vector{folder}), user_code,
+                              is_unchecked ? "" : adapter);
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report = begin_report(folder, model_options);

@@ -13,6 +13,7 @@
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "degrade/named_sample.h"
+#include "model/user_code.h"
 #include "oasis/core/log.h"
 
 namespace oasis::routing {
@@ -45,11 +46,12 @@ bool is_of_video(const ordered_json& json, const RouteVideo& video,
 
 StatisticsStore::StatisticsStore(const std::filesystem::path& folder,
                                  const std::string& fingerprint, catalogue::SettingsHash settings,
-                                 std::string program)
+                                 std::string program, std::string adapter)
     : folder_(folder),
       fingerprint_(fingerprint),
       settings_(std::move(settings)),
-      program_(std::move(program)) {
+      program_(std::move(program)),
+      adapter_(std::move(adapter)) {
   std::filesystem::create_directories(folder_);
 }
 
@@ -69,10 +71,12 @@ std::optional<at::Tensor> StatisticsStore::find(
         !settings_.accepts(json.value("settings", ""), "delete " + folder_.string())) {
       return std::nullopt;
     }
-    if (!program_.empty() && json.value("program", "") != program_) {
+    if ((!program_.empty() && json.value("program", "") != program_) ||
+        model::match_adapter(json.value("adapter", ""), adapter_) != model::AdapterMatch::same) {
       if (!told_of_program_.exchange(true)) {
         log::info(
-            "this program has changed since it scored the videos, and routing runs its code: "
+            "routing runs this program's code, which may have changed since the videos were "
+            "scored: "
             "scoring them again");
       }
       return std::nullopt;
@@ -109,6 +113,7 @@ void StatisticsStore::save(const RouteVideo& video, const at::Tensor& scores,
       {"shape", values.sizes().vec()},
       {"scores", std::vector<double>(first, first + values.numel())}};
   if (!program_.empty()) json["program"] = program_;
+  if (!adapter_.empty()) json["adapter"] = adapter_;
   if (video.is_large() && !frames_hash.empty()) json["frames"] = frames_hash;
   write_file(path_of(video.name), json.dump() + "\n");
 }

@@ -18,10 +18,11 @@ namespace oasis::routing {
 class StatisticsStore {
  public:
   /// `fingerprint`: everything that the scores of a video depend on beside the video; files with
-  /// another one, with other model `settings`, or from another `program` (see
-  /// `model::user_code_hash`) if one is given, are ignored and replaced. Makes the folder.
+  /// another one, with other model `settings`, or from another `program` or `adapter` (see
+  /// model/user_code.h) if those are given, are ignored and replaced. Makes the folder.
   StatisticsStore(const std::filesystem::path& folder, const std::string& fingerprint,
-                  catalogue::SettingsHash settings = {}, std::string program = {});
+                  catalogue::SettingsHash settings = {}, std::string program = {},
+                  std::string adapter = {});
 
   /// The scores of a video, if they are there, whole, and of its content and these settings.
   /// A large video with another stamp is recognised by its `hash_frames`, which `frames_hash`
@@ -40,7 +41,7 @@ class StatisticsStore {
   std::filesystem::path folder_;
   std::string fingerprint_;
   catalogue::SettingsHash settings_;
-  std::string program_;
+  std::string program_, adapter_;
   mutable std::atomic_bool told_of_program_ = false;
 };
 

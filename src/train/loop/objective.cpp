@@ -81,6 +81,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
       term_check_(warns && extensions.losses ? std::optional(LossTermCheck()) : std::nullopt),
       loss_(config.loss, device, precision_from(config.precision, device),
             make_custom_losses(extensions, config, device)),
+      adapter_record_(config, device, /*leads=*/warns),
       result_check_(config, device, extensions, /*is_active=*/warns),
       trained_(config.kind->make_model(config, device, result_check_.observed_extensions())) {
   loss_.set_velocity(trained_.velocity);
@@ -149,6 +150,7 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
   };
   auto [total, terms] = loss_.forward(pass, batch, &custom);  // the paper's eq. 11
   result_check_.set_sample(batch.lq);
+  adapter_record_.set_sample(batch.lq);
   backpropagate(total);
   for (const auto& term : loss_.custom_terms()) {
     if (!follows_backward(*term)) continue;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "oasis/train/trainer.h"
+#include "train/loop/adapter_record.h"
 #include "train/loop/loss_term_check.h"
 #include "train/loop/result_check.h"
 #include "train/loop/step_values.h"
@@ -26,6 +27,7 @@ class Objective {
   TrainableModel& model() const { return *trained_.model; }
   const std::string& bases() const { return trained_.bases; }
   ResultCheck& result_check() { return result_check_; }
+  AdapterRecord& adapter_record() { return adapter_record_; }
   const MakeUpscaler& make_upscaler() const { return trained_.make_upscaler; }
   const UpscalerFrom& upscaler_from() const { return trained_.upscaler_from; }
   /// If `on`, rounds the model's weights to the dtype in which they are saved. Otherwise restores
@@ -71,6 +73,7 @@ class Objective {
   /// afterwards.
   std::optional<LossTermCheck> term_check_;
   TrainingLoss loss_;
+  AdapterRecord adapter_record_;
   ResultCheck result_check_;
   ModelInTraining trained_;
   AdamW::Parameters parameters_ = find_parameters();

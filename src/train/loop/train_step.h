@@ -51,6 +51,15 @@ class TrainStep {
   /// the buffers of the model and the losses.
   checkpoint::StateDict shard() const;
   void restore(const TrainingState& saved);
+  /// Describes how the adapter's code differs from that which saved the restored checkpoint, or
+  /// returns "". All ranks must call this.
+  std::string find_adapter_edit(const TrainingState& saved) {
+    return comm_->all_gather_text(objective_.adapter_record().resume_from(saved, model())).front();
+  }
+  /// Call this on all ranks before the model is saved; see `AdapterRecord::update`.
+  std::map<std::string, std::string> summarise_adapter() {
+    return objective_.adapter_record().update(model(), optimizer_);
+  }
 
   /// `use_result_weights` gives the model the weights that a model saved at this step would have:
   /// the EMA if there is one, rounded to the stored precision. `use_training_weights` switches

@@ -13,6 +13,7 @@
 #include "train/run/finished_run.h"
 #include "train/run/run_results.h"
 #include "train/run/stored_settings.h"
+#include "trainable/run_record.h"
 
 namespace oasis::train {
 namespace {
@@ -127,7 +128,30 @@ bool Trainer::Loop::resume() {
   state_.skipped = saved->skipped;
   state_.seconds = saved->seconds;
   log::info("resuming from step {} of {}", state_.step, config_.steps);
+  note_adapter_edits(*saved);
   return true;
+}
+
+void Trainer::Loop::note_adapter_edits(const TrainingState& saved) {
+  if (config_.adapter.empty()) return;
+  if (const auto earlier = saved.settings.find(kAdapterEditsSetting);
+      earlier != saved.settings.end()) {
+    state_.settings.insert(*earlier);
+  }
+  const std::string edit = training_.find_adapter_edit(saved);
+  resumed_edited_adapter_ = !edit.empty();
+  if (edit.empty()) return;
+  const bool continues = saved.step < config_.steps;
+  if (continues) {
+    std::string& steps = state_.settings[kAdapterEditsSetting];
+    steps += fmt::format("{}{}", steps.empty() ? "" : ", ", saved.step);
+  }
+  if (comm_->rank() != 0) return;
+  log::warn("the code of the adapter has changed since step {} was saved ({}). {}", saved.step,
+            edit,
+            continues ? "Training continues with the edited code; if that is not intended, stop "
+                        "and restore it"
+                      : "The finished run gets no new scores until that code is restored");
 }
 
 void Trainer::Loop::begin() {
@@ -138,7 +162,7 @@ void Trainer::Loop::begin() {
     for (const auto& item : training_.optimizer().shard()) shard_bytes += item.second.nbytes();
     report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world(), clip_bytes);
     reporter_.begin(state_.step, [this](const std::string& name, double value) {
-      return validator_.will_repeat(state_.step, name, value);
+      return !resumed_edited_adapter_ && validator_.will_repeat(state_.step, name, value);
     });
   }
   training_.start_loader(state_.step);
@@ -149,7 +173,7 @@ void Trainer::Loop::begin() {
 
 // A resumed run repeats a validation that was interrupted, even if no step is left to train.
 int Trainer::Loop::run_missed_validation() {
-  if (state_.step == 0 || !validator_.is_due(state_.step)) return 0;
+  if (state_.step == 0 || resumed_edited_adapter_ || !validator_.is_due(state_.step)) return 0;
   if (!validator_.is_missing(state_.step)) return evaluate();
   const int signal = validator_.validate(training_, reporter_, state_.step, /*may_save=*/true);
   record_scores();
@@ -261,6 +285,7 @@ void Trainer::Loop::end(bool was_stopped) {
 
 void Trainer::Loop::save(bool is_last) {
   reporter_.flush();
+  state_.adapter_summaries = training_.summarise_adapter();
   checkpointer_.save(validator_.recorded_in(state_), training_.shard(), is_last);
   has_unsaved_steps_ = false;
 }

@@ -31,6 +31,8 @@ class Trainer::Loop {
   StepTimes times() const { return reporter_.times(); }
 
  private:
+  /// Warns if the adapter's code was edited since `saved`, and records that in the run's settings.
+  void note_adapter_edits(const TrainingState& saved);
   void begin();
   /// After a resume, runs any validation or evaluation that was due at the resumed step but did not
   /// finish. Returns the number of a signal that arrived meanwhile, or 0.
@@ -68,6 +70,8 @@ class Trainer::Loop {
   Validator validator_;
   Reporter reporter_{config_, comm_->world(), training_.can_repeat()};
   TrainingState state_;
+  /// If set, the resumed step cannot be scored, because other code has trained it.
+  bool resumed_edited_adapter_ = false;
   bool has_unsaved_steps_ = false;
   /// Whether this process has run a step, and whether it has updated the model with a learning rate
   /// above 0. Steps from before a resume do not count.

@@ -55,6 +55,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
   if (!of_losses.empty()) {
     for (const auto& buffer : training.loss_buffers().of_critics()) of_losses.insert(buffer);
   }
+  training.summarise_adapter();
   const auto write = [&] {
     if (comm.rank() != 0) return;
     const TrainableModel& trained = training.model();

@@ -172,6 +172,7 @@ RunEvaluation::RunEvaluation(const TrainConfig& config, Comm comm)
 
 void RunEvaluation::prepare(const TrainConfig& config, c10::Device device, int world) {
   loading_ = {device, precision_from(config.precision, device)};
+  loading_.allow_edited_adapter = true;  // The trainer warns of an edit since the start model.
   needs_ = config.kind->evaluation_needs(config, loading_, world);
   if (needs_.outline) plan(needs_.outline);
 }

@@ -14,19 +14,11 @@ namespace oasis::train {
 void keep_script(const TrainConfig& config, const std::string& text) try {
   const auto saved = CheckpointFolder(config.output).steps();
   const std::int64_t step = saved.empty() ? 0 : saved.back();
-  if (text.empty()) return;
+  if (text.empty() || step >= config.steps) return;
   const std::filesystem::path copy = config.output / "script.py";
   std::ostringstream before;
   before << std::ifstream(copy).rdbuf();
   if (before.str() == text) return;
-  if (step >= config.steps) {
-    if (!exists(copy) || !exists(config.output / "model/adapter.safetensors")) return;
-    log::warn(
-        "the script has changed since it trained the run: any clips that are upscaled now use the "
-        "edited adapter, and not that of {}",
-        copy.string());
-    return;
-  }
   if (exists(copy)) {
     const std::filesystem::path earlier = unused_name(copy, step);
     std::filesystem::rename(copy, earlier);

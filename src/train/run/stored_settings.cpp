@@ -75,6 +75,7 @@ config::Settings compared_settings(const StoredRun& run) {
     add(kEmaWarmUpSetting,
         fmt::to_string(!recorded.empty() && !recorded.contains(kEmaWarmUpSetting)));
   }
+  if (!settings.contains(kAdapterEditsSetting)) add(kAdapterEditsSetting, "never");
   if (const auto script = run.folder / "script.py"; exists(script)) {
     add("script.py", fmt::format("hash {:.8}", short_hash(InputIdentity(script, {}).content())));
   }

@@ -17,8 +17,8 @@ config::Settings stored_settings(const StoredRun& run, const std::filesystem::pa
 inline constexpr const char* kEmaWarmUpSetting = "EMA warm-up";
 
 /// Returns the `stored_settings`, and what else sets runs apart, under keys that no configuration
-/// has: the EMA's warm-up, the script's hash, the names of the custom losses, and whether the
-/// user's program supplied the samples.
+/// has: the EMA's warm-up, edits of the adapter, the script's hash, the names of the custom losses,
+/// and whether the user's program supplied the samples.
 config::Settings compared_settings(const StoredRun& run);
 
 }  // namespace oasis::train

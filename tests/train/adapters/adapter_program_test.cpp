@@ -31,6 +31,11 @@ TEST_F(AdapterProgram, AKilledRunOnTwoRanksResumesExactlyAndItsCheckpointIsItsMo
   }
   EXPECT_EQ(packed(kStep4), packed("run/model"));
 
+  // The summary of the EMA comes from the shards of both ranks, and this program reproduces it.
+  EXPECT_TRUE(read_metadata(result, "adapter_ema.safetensors").contains("adapter_summary"));
+  make_clip("small.mkv", "-f lavfi -i testsrc=size=16x16 -frames:v 1 -c:v ffv1");
+  expect(0, test::forked("adapter_trainer infer small.mkv own.y4m --model run/model --threads 1"));
+
   const auto names_it = ::testing::HasSubstr("the adapter 'probe' is not registered");
   EXPECT_THAT(expect(2, infer("out.y4m --model packed")), names_it);
   EXPECT_THAT(expect(2, infer("out.y4m --model " + kStep2)), names_it);

@@ -186,8 +186,10 @@ TEST_F(Adapters, ConversionsKeepItOrRefuse) {
                               "import --dit base/dit.safetensors --model run out"}) {
     ASSERT_EQ(convert(command), 0) << command << said();
     const model::ModelFolder out = stored("out");
-    EXPECT_EQ(hash_of_file(out, weights_name(out, "adapter")), hash("run", "adapter_ema"))
-        << command;
+    const std::string file = weights_name(out, "adapter");
+    for (const auto& [name, tensor] : read_weights(stored("run"), "adapter_ema.safetensors")) {
+      EXPECT_TRUE(read_weights(out, file).at(name).equal(tensor)) << command << name;
+    }
     EXPECT_NE(model::Network::load(out.path).adapter, nullptr) << command;
   }
   for (const char* command : {"export --model run --out out", "init --like run/model out"}) {
@@ -199,6 +201,7 @@ TEST_F(Adapters, ConversionsKeepItOrRefuse) {
   train("short", {active_, "lora.rank=2", "train.steps=1"});
   ASSERT_EQ(convert("average --out out short run"), 0) << said();
   const auto mean = read_weights(stored("out"), "adapter.safetensors");
+  EXPECT_FALSE(read_metadata(stored("out"), "adapter.safetensors").contains("adapter_summary"));
   ASSERT_FALSE(value("short", "passes").equal(value("run", "passes")));
   EXPECT_TRUE(mean.at("passes").equal(value("short", "passes")));
   EXPECT_TRUE(at::allclose(2 * mean.at("mean"), value("short", "mean") + value("run", "mean")));

@@ -32,10 +32,12 @@ class OwnProgram : public SavedRuns {
     return expect(status, test::forked(program_) + " " + arguments + " --threads 1");
   }
 
-  /// Changes the executable's content, and with it what its adapter computes.
-  void rebuild() {
-    expect(0, "cd build/bin && cp own new && echo >> new && mv new own");
-    program_ = folder_ / "build/bin/./own";  // Forks of the old path would run the old file.
+  /// Changes the executable's content. A final newline also changes what its adapter computes.
+  void rebuild(bool edits_adapter) {
+    expect(0, fmt::format("cd build/bin && cp own new && printf '{}' >> new && mv new own",
+                          edits_adapter ? "\\n" : " "));
+    // Forks of the old path would run the old file.
+    program_.insert(program_.rfind("own"), "./");
   }
 
   static void expect_told_once(const std::string& output) {
@@ -45,48 +47,54 @@ class OwnProgram : public SavedRuns {
   }
 
   std::string program_;
-  static constexpr const char* kChanged = "this program has changed";
+  static constexpr const char* kChanged = "may have changed";
   static inline const std::string kTrain =
       "--config config.yaml --resume --out run --set adapter.name=slip ";
 };
 
-TEST_F(OwnProgram, ARebuildRedoesScoresAndStatisticsOfModelsThatRunItsCode) {
+TEST_F(OwnProgram, OnlyAnEditOfTheAdapterRedoesScoresAndStatistics) {
   const std::string eval = "eval --dataset set --metrics psnr --model ";
   const std::string route = "route --videos set/hq --frames 5 --crop 64x64 --out heads --model run";
   own(eval + "run --output scores");
   own(eval + "start --output stock");
   own(route);
-  expect(0, "touch build/bin/own");
+  rebuild(/*edits_adapter=*/false);
   EXPECT_THAT(own(eval + "run --output scores"), HasSubstr("b: already upscaled"));
   EXPECT_THAT(own(route), Not(HasSubstr(kChanged)));
 
   const std::string scores = expect(0, "cat scores/set.csv");
   const std::string statistics = expect(0, "cat heads/scores.csv");
-  rebuild();
-  const std::string scored = own(eval + "run --output scores");
+  rebuild(/*edits_adapter=*/true);
+  EXPECT_THAT(own(eval + "run --output scores", 2), HasSubstr("after_projector differs"));
+  const std::string scored = own(eval + "run --output scores --allow-edited-adapter");
+  EXPECT_EQ(expect(0, "cat scores/earlier-1/set.csv"), scores);
   expect_told_once(scored);
   EXPECT_THAT(scored, Not(HasSubstr("already")));
   EXPECT_THAT(own(eval + "start --output stock"), HasSubstr("b: already upscaled"));
-  expect_told_once(own(route));
+  const std::string routed = own(route);
+  expect_told_once(routed);
+  EXPECT_THAT(routed, HasSubstr("warning: the code of the adapter"));
   EXPECT_NE(expect(0, "cat scores/set.csv"), scores);
   EXPECT_NE(expect(0, "cat heads/scores.csv"), statistics);
   // The stock program cannot load this model, so it succeeds only by reusing the statistics.
   expect(0, "oasis-" + route + " --threads 1");
 }
 
-TEST_F(OwnProgram, ARebuildKeepsBatchesJobsAndRuns) {
-  const std::string batch = "infer set/lq large --model run --codec ffv1 --resume";
-  const std::string job = "infer set/lq/a.mkv a.mkv --model run --codec ffv1 ";
+TEST_F(OwnProgram, BatchesAndJobsNeverMixTheFramesOfTwoAdapters) {
+  const std::string options = " --model run --codec ffv1 --allow-edited-adapter ";
+  const std::string batch = "infer set/lq large --resume" + options;
+  const std::string job = "infer set/lq/a.mkv a.mkv" + options;
   own(batch);
   own(job + "--plan 1");
-  EXPECT_THAT(own(job + "--part 1"), Not(HasSubstr(kChanged)));
+  rebuild(/*edits_adapter=*/false);
+  EXPECT_THAT(own(batch) + own(job + "--part 1"), Not(HasSubstr("warning: th")));
 
-  rebuild();
-  const auto written = std::filesystem::last_write_time(folder_ / "large/b.mkv");
-  expect_told_once(own(batch));
-  EXPECT_EQ(std::filesystem::last_write_time(folder_ / "large/b.mkv"), written);
-  expect_told_once(own(job + "--join"));
-  EXPECT_THAT(own(kTrain + "--set train.steps=2"), HasSubstr("resuming from step 1"));
+  rebuild(/*edits_adapter=*/true);
+  EXPECT_THAT(own(job + "--join", 2), HasSubstr("began with other code in the adapter"));
+  EXPECT_THAT(own(batch, 6), HasSubstr("with other code in the model's adapter"));
+  const std::string before = read_file("large/b.mkv");
+  own(batch + "--overwrite");
+  EXPECT_FALSE(read_file("large/b.mkv") == before);
 }
 
 TEST_F(OwnProgram, InferenceNamesTheAdapterAndPrintsATraceOnRequest) {

@@ -39,6 +39,10 @@ struct SlipAdapter : model::Adapter {
     if (slip == "nan") return tokens + tokens.log() * up.sum();
     if (slip == "assigned" && is_training()) scale = scale + 1;
     if (slip == "counter" && is_training()) strength += 1;
+    if (slip == "stale_cache" && !is_training()) {
+      if (!merged.defined()) merged = down.matmul(up);
+      return tokens + (tokens + brightness).matmul(merged);
+    }
     if (slip == "noise") scale = at::rand({});
     if (slip == "sums") scale = 1 + 1e-6 * at::rand({});  // as on a GPU, and no mistake
     return tokens + strength * scale * (tokens + brightness).matmul(down).matmul(up);
@@ -63,7 +67,7 @@ struct SlipAdapter : model::Adapter {
 
   std::string slip;
   double strength;
-  at::Tensor down, up, brightness, scale = at::ones({});
+  at::Tensor down, up, merged, brightness, scale = at::ones({});
   static inline bool is_rebuilt = false;  ///< stands for a change of the adapter's code
   static inline std::vector<std::pair<at::Tensor, at::Tensor>> kept;
 };
