@@ -192,13 +192,7 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
 int Validator::evaluate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save) {
   training.use_result_weights();
   const MakeUpscaler make_model = training.result_upscaler();
-  SetScores scores;
-  try {
-    if (test_sets_) scores = score_test_sets(training, make_model, step);
-  } catch (const SharedFailure&) {
-    training.use_training_weights();  // The loop is about to save them.
-    throw;
-  }
+  const SetScores scores = test_sets_ ? score_test_sets(training, make_model, step) : SetScores();
   training.use_training_weights();
   record_test_sets(scores, reporter);
   update_best(training, step, may_save && scores.contains(selecting_set_));
