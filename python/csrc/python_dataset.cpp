@@ -1,6 +1,8 @@
 #include "python_dataset.h"
 
 #include <ATen/ATen.h>
+#include <ATen/Parallel.h>
+#include <c10/util/ScopeExit.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,11 +15,15 @@
 #include "config/settings_section.h"
 #include "core/memory.h"
 #include "core/threads.h"
+#include "core/worker_thread.h"
 #include "data/sample_source.h"
 #include "oasis/core/error.h"
 #include "train/distributed/rank_group.h"
 #include "train/loader_plan.h"
 #include "train/sample_draws.h"
+
+// From OpenMP's omp.h, which clang-tidy lacks.
+extern "C" void omp_set_num_threads(int threads) noexcept;
 
 namespace oasis::python {
 namespace {
@@ -28,16 +34,16 @@ std::int64_t seed_of_item(const train::TrainConfig& config, std::uint64_t uid) {
   return std::int64_t{words[1] >> 1} << 32 | words[0];
 }
 
-/// The value of `data.threads`. The ranks have not met yet, so `auto` relies on the launcher to say
+/// The value of `data.workers`. The ranks have not met yet, so `auto` relies on the launcher to say
 /// how many of them share this machine, or to give each its own CPUs.
-std::int64_t count_workers(train::TrainConfig config) {
+std::int64_t workers_of_rank(const train::TrainConfig& config) {
   const std::string local = train::process_environment("LOCAL_WORLD_SIZE").value_or("1");
   const std::int64_t ranks = std::max(std::strtol(local.c_str(), nullptr, 10), 1L);
-  train::size_loader(config, cpu_count() / ranks, available_memory() / 2 / ranks);
-  return config.data.threads;
+  return train::count_workers(config, cpu_count() / ranks, available_memory() / 2 / ranks);
 }
 
-/// Converts `[T, 3, H, W]` or `[3, H, W]` in [0, 1] to `[3, T, H, W]` in [-1, 1].
+/// Converts `[T, 3, H, W]` or `[3, H, W]` in [0, 1] to `[3, T, H, W]` in [-1, 1]. It may change
+/// `clip` in place.
 at::Tensor as_training_clip(const std::string& origin, const char* name, at::Tensor clip) try {
   if (clip.dim() == 3 && clip.size(0) == 3) clip = clip.unsqueeze(0);
   check_clip(name, clip);
@@ -52,18 +58,26 @@ void PythonDataset::open(const train::TrainConfig& config, const config::ConfigN
   config_ = config;
   const std::string settings = config::SettingsSection<>(root, "custom").read_as_json();
   const auto seed = static_cast<std::int64_t>(config.seed);
-  size_ = call_python("open_dataset", {settings, seed, count_workers(config)})[0].toInt();
+  workers_ = workers_of_rank(config);
+  size_ = call_python("open_dataset", {settings, seed, workers_})[0].toInt();
 }
 
-data::TrainingSample PythonDataset::sample(std::uint64_t uid) const {
+std::function<data::TrainingSample()> PythonDataset::read(std::uint64_t uid,
+                                                          std::optional<std::int64_t> step) const {
+  // A worker has one thread, and an item's sums would round differently with more.
+  const auto restore =
+      c10::make_scope_exit([threads = at::get_num_threads()] { omp_set_num_threads(threads); });
+  use_one_openmp_thread();
   const auto index = static_cast<std::int64_t>(data::clip_of_sample(uid, size_, config_.seed));
   const std::vector<at::Tensor> clips =
-      call_python("load_item", {index, seed_of_item(config_, uid)})[0].toTensorVector();
-  data::TrainingSample pair;
-  pair.origin = fmt::format("item {} of the dataset", index);
-  pair.hq = as_training_clip(pair.origin, "hq", clips[0]);
-  if (clips.size() > 1) pair.lq = as_training_clip(pair.origin, "lq", clips[1]);
-  return pair;
+      call_python("load_item", {index, seed_of_item(config_, uid), step})[0].toTensorVector();
+  return [index, clips] {
+    data::TrainingSample pair;
+    pair.origin = fmt::format("item {} of the dataset", index);
+    pair.hq = as_training_clip(pair.origin, "hq", clips[0]);
+    if (clips.size() > 1) pair.lq = as_training_clip(pair.origin, "lq", clips[1]);
+    return pair;
+  };
 }
 
 }  // namespace oasis::python

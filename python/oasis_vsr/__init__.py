@@ -7,6 +7,7 @@ from . import diffusers, metrics
 from ._adapter import Adapter, DitSizes, TokenGrid, register_adapter
 from ._attention import attention
 from ._custom_metrics import register_metric
+from ._dataset import current_step
 from ._degrade import degrade
 from ._library import VERSION
 from ._losses import Critic, LossInputs, images
@@ -31,6 +32,7 @@ __all__ = [
     "TrainingResult",
     "Upscaler",
     "attention",
+    "current_step",
     "degrade",
     "diffusers",
     "images",

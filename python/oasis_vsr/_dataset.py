@@ -1,7 +1,8 @@
-"""Loads the items of a user's dataset in worker processes, for the C++ trainer."""
+"""Loads the items of a user's dataset for the C++ trainer, in its own process or in workers."""
 
 import contextlib
 import ctypes
+import fcntl
 import math
 import multiprocessing
 import os
@@ -9,28 +10,49 @@ import pickle
 import queue
 import resource
 import signal
+import stat
 import sys
 import traceback
 import warnings
 from collections.abc import Mapping, Sequence
 from multiprocessing.connection import Connection
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 import torch
 from torch import Tensor
 from torch.utils.data import IterableDataset, default_convert
+from torch.utils.data._utils import worker as torch_worker
 
+from ._custom_metrics import _own_random_numbers
 from ._losses import seed_generators
 
 _LIBC = ctypes.CDLL(None)  # conda's Python has no os.memfd_create
 _MFD_CLOEXEC = _PR_SET_PDEATHSIG = 1
 _SLOW_ITEM_SECONDS = 60
+_step = 0
 
 
 class Dataset(Protocol):
     """A map-style dataset, such as a `torch.utils.data.Dataset`."""
 
     def __getitem__(self, index: int, /) -> Any: ...
+
+
+class Request(NamedTuple):
+    """An item's index, the seed of the global generators, and the training step that will use it, if any."""
+
+    item: int
+    seed: int
+    step: int | None
+
+
+def current_step() -> int:
+    """Returns the step for which a dataset's `__getitem__` is loading its item: the `inputs.step` of the losses.
+
+    Items are loaded ahead of their step, so use this for a curriculum, and not a value that `on_step` sets. It is 0 for
+    routing, the projector's fit, previews and packs, and if the trainer is not loading an item.
+    """
+    return _step
 
 
 def seed_cpu_generators(seed: int) -> None:
@@ -59,6 +81,62 @@ def _clips(item: Any, index: int) -> list[Tensor]:
     return [clip / 255 if clip.dtype == torch.uint8 else clip.detach() for clip in clips]
 
 
+def _read(dataset: Dataset, request: Request) -> list[Tensor]:
+    global _step
+    _step = request.step or 0
+    try:
+        seed_cpu_generators(request.seed)
+        return _clips(dataset[request.item], request.item)
+    finally:
+        _step = 0
+
+
+def _read_here(dataset: Dataset, request: Request) -> list[Tensor]:
+    """Reads an item in the trainer's process, as a worker would, and leaves the global generators unchanged."""
+    with torch.random.fork_rng(devices=[]), _own_random_numbers(), torch.enable_grad():
+        try:
+            clips = _read(dataset, request)
+        except Exception as error:
+            where = RuntimeError(f"item {request.item} of the dataset failed")
+            where.__cause__ = error.__cause__ or error.__context__
+            raise error from where
+    # The trainer scales the clips in place, and the dataset may keep them.
+    return [clip.to("cpu", torch.float32, copy=True) for clip in clips]
+
+
+def _reopen_read_only_files() -> None:
+    """Gives this process its own offset in each file that is open for reading, since a fork shares the offsets."""
+    for descriptor in map(int, os.listdir("/proc/self/fd")):
+        link = f"/proc/self/fd/{descriptor}"
+        if not os.path.exists(link) or not stat.S_ISREG(os.stat(link).st_mode):
+            continue
+        flags = fcntl.fcntl(descriptor, fcntl.F_GETFL)
+        if flags & (os.O_ACCMODE | os.O_PATH) != os.O_RDONLY:
+            continue
+        try:
+            with open(os.open(link, flags & ~os.O_NOFOLLOW), "rb", buffering=0) as own:
+                own.seek(os.lseek(descriptor, 0, os.SEEK_CUR))
+                os.dup2(own.fileno(), descriptor, os.get_inheritable(descriptor))
+        except OSError as error:
+            warnings.warn(
+                f"a worker cannot reopen {os.readlink(link)} ({error.strerror}), and so shares its offset with other "
+                "processes. If the dataset reads this file, set data.workers=0",
+                stacklevel=1,
+            )
+
+
+def _survive_signals() -> None:
+    """The trainer needs its workers until it has saved, and these signals often go to all processes of a job."""
+    numbers = signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1
+    signal.set_wakeup_fd(-1)  # It belongs to the trainer's event loop.
+    for number in numbers:
+        if signal.getsignal(number) != signal.SIG_IGN:  # as SIGHUP is under nohup
+            # Programs that the dataset starts would inherit SIG_IGN, but do not inherit a handler.
+            signal.signal(number, lambda *_: None)
+            signal.siginterrupt(number, False)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, numbers)
+
+
 def _picklable(error: Exception) -> Exception:
     try:
         pickle.loads(pickle.dumps(error))
@@ -73,7 +151,8 @@ class _Worker:
     It returns the clips in an anonymous file in RAM, which unlike /dev/shm has no size limit in a container.
     """
 
-    def __init__(self, dataset: Dataset) -> None:
+    def __init__(self, dataset: Dataset, number: int, count: int) -> None:
+        self._number, self._count = number, count
         self._file = _LIBC.memfd_create(b"oasis-item", _MFD_CLOEXEC)
         self._failure = ""
         context = multiprocessing.get_context("fork")
@@ -81,6 +160,9 @@ class _Worker:
         self._process = context.Process(target=self._serve, args=(dataset, theirs, os.getpid()), daemon=True)
         with theirs:
             self._process.start()
+        # Until the worker has reopened its files, a read in this process would move their offsets.
+        with contextlib.suppress(EOFError):  # `load` reports a worker that has died.
+            self._connection.recv()
 
     def _shared(self, shapes: Sequence[torch.Size]) -> list[Tensor]:
         """Returns float32 tensors that both processes see. The file grows as needed."""
@@ -89,17 +171,19 @@ class _Worker:
         return [part.view(shape) for part, shape in zip(values.split_with_sizes(sizes), shapes, strict=True)]
 
     def _serve(self, dataset: Dataset, connection: Connection, trainer: int) -> None:
-        # The trainer needs its workers until it has saved, and these signals often go to all processes of a job.
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1):
-            signal.signal(number, signal.SIG_IGN)
+        _survive_signals()
         _LIBC.prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGKILL))
         torch.set_num_threads(1)  # OpenMP's threads do not survive a fork.
+        _reopen_read_only_files()
+        connection.send("ready")
         while os.getppid() == trainer:  # The trainer may have died before the call of prctl.
-            index, seed = connection.recv()
+            request = connection.recv()
+            torch_worker._worker_info = torch_worker.WorkerInfo(
+                id=self._number, num_workers=self._count, seed=request.seed, dataset=dataset
+            )
             reply: object
             try:
-                seed_cpu_generators(seed)
-                clips = _clips(dataset[index], index)
+                clips = _read(dataset, request)
                 shapes = [clip.shape for clip in clips]
                 for shared, clip in zip(self._shared(shapes), clips, strict=True):
                     shared.copy_(clip)
@@ -109,9 +193,10 @@ class _Worker:
             sys.stdout.flush()  # This process ends by SIGKILL.
             connection.send(reply)
 
-    def load(self, index: int, seed: int) -> list[Tensor]:
+    def load(self, request: Request) -> list[Tensor]:
+        index = request.item
         try:
-            self._connection.send((index, seed))
+            self._connection.send(request)
             if not self._connection.poll(_SLOW_ITEM_SECONDS):
                 warnings.warn(self._describe_wait(index), stacklevel=1)
             shapes, error, trace = self._connection.recv()
@@ -124,16 +209,16 @@ class _Worker:
 
     def _describe_wait(self, index: int) -> str:
         return (
-            f"item {index} of the dataset has been loading for {_SLOW_ITEM_SECONDS} s. A library such as PyAV can hang "
-            "in a forked worker if this process has used it before: restart Python, and do not load an item before "
-            f"training. To end this run, kill the worker with kill -9 {self._process.pid}"
+            f"item {index} of the dataset has been loading for {_SLOW_ITEM_SECONDS} s. A video reader with threads, "
+            "as in OpenCV or PyAV, can hang in a forked worker if this process has used one before: set "
+            f"data.workers=0. To end this run, kill the worker with kill -9 {self._process.pid}"
         )
 
     def _describe_end(self, index: int) -> str:
         self._process.join()
         code = self._process.exitcode or 0
         end = f"exited with code {code}" if code >= 0 else f"was killed by signal {-code} ({signal.strsignal(-code)})"
-        advice = ". If the machine ran out of RAM, lower data.threads" if code == -signal.SIGKILL else ""
+        advice = ". If the machine ran out of RAM, lower data.workers" if code == -signal.SIGKILL else ""
         return f"{end} before it had loaded item {index} of the dataset{advice}"
 
     def close(self) -> None:
@@ -144,8 +229,11 @@ class _Worker:
         os.close(self._file)
 
 
-class Workers:
-    """Processes that each have a copy of a dataset. They end at `close`, or with the thread that created them."""
+class DatasetReader:
+    """Reads a dataset in `count` workers, or with 0 in the calling thread.
+
+    Each worker is a process with a copy of the dataset. It ends at `close`, or with the thread that created it.
+    """
 
     def __init__(self, dataset: Any, count: int) -> None:
         if isinstance(dataset, IterableDataset) or not all(hasattr(dataset, m) for m in ("__getitem__", "__len__")):
@@ -155,19 +243,22 @@ class Workers:
         self.length = len(dataset)
         if self.length == 0:
             raise ValueError(f"dataset returned a {type(dataset).__name__} without items")
+        self._dataset, self._count = dataset, count
         # Each worker takes four file descriptors, so the usual limit of 1024 is too low for a large machine.
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 1024 + 4 * count)), hard))
         self._idle: queue.SimpleQueue[_Worker] = queue.SimpleQueue()
         with contextlib.ExitStack() as started:
-            for _ in range(count):
-                self._idle.put(started.enter_context(contextlib.closing(_Worker(dataset))))
+            for number in range(count):
+                self._idle.put(started.enter_context(contextlib.closing(_Worker(dataset, number, count))))
             self.close = started.pop_all().close
 
-    def load(self, index: int, seed: int) -> list[Tensor]:
-        """Returns an item's HQ clip and any LQ clip, as float32. Several threads may call this at once."""
+    def load(self, request: Request) -> list[Tensor]:
+        """Returns float32 copies of an item's HQ clip and any LQ clip. With workers, this is thread-safe."""
+        if self._count == 0:
+            return _read_here(self._dataset, request)
         worker = self._idle.get()
         try:
-            return worker.load(index, seed)
+            return worker.load(request)
         finally:
             self._idle.put(worker)

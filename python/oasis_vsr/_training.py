@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, NoReturn
 import torch
 from torch import Tensor
 
-from ._dataset import Dataset, Workers, seed_cpu_generators
+from ._dataset import Dataset, DatasetReader, Request, seed_cpu_generators
 from ._library import StrPath, callback
 from ._losses import Loss, Losses, LossInputs, seed_generators
 from ._overrides import Overrides, assignments
@@ -64,7 +64,7 @@ class _Run:
     on_step: OnStep
     settings: Settings
     losses: Losses
-    workers: Workers
+    reader: DatasetReader
 
 
 _RUN = _Run()
@@ -111,8 +111,8 @@ def _running(
     try:
         yield losses is not None, dataset is not None, on_step is not None, read_script()
     finally:
-        if hasattr(_RUN, "workers"):
-            _RUN.workers.close()
+        if hasattr(_RUN, "reader"):
+            _RUN.reader.close()
         if hasattr(_RUN, "losses"):
             _RUN.losses.resume_critics()
         vars(_RUN).clear()  # frees the losses' networks
@@ -123,13 +123,13 @@ def _running(
 def _open_dataset(settings: str, seed: int, workers: int) -> int:
     _RUN.settings = Settings.from_json(settings)
     seed_cpu_generators(seed)
-    _RUN.workers = Workers(_RUN.make_dataset(_RUN.settings), workers)
-    return _RUN.workers.length
+    _RUN.reader = DatasetReader(_RUN.make_dataset(_RUN.settings), workers)
+    return _RUN.reader.length
 
 
-@callback("load_item(int index, int seed) -> Tensor[]")
-def _load_item(index: int, seed: int) -> list[Tensor]:
-    return _RUN.workers.load(index, seed)
+@callback("load_item(int index, int seed, int? step) -> Tensor[]")
+def _load_item(index: int, seed: int, step: int | None) -> list[Tensor]:
+    return _RUN.reader.load(Request(index, seed, step))
 
 
 @callback("create_losses(str settings) -> ((str, bool)[], Dict(str, int))")
@@ -192,7 +192,7 @@ def _finishing_the_step() -> Iterator[None]:
     def handle(*_: object) -> None:
         nonlocal was_pressed
         is_creating_losses = _RUN.make_losses is not None and not hasattr(_RUN, "losses")
-        is_creating_dataset = _RUN.make_dataset is not None and not hasattr(_RUN, "workers")
+        is_creating_dataset = _RUN.make_dataset is not None and not hasattr(_RUN, "reader")
         if was_pressed or is_creating_losses or is_creating_dataset:
             raise KeyboardInterrupt
         was_pressed = True
@@ -234,7 +234,7 @@ def train(
         dataset: Takes the section `custom:` too, and returns a map-style dataset to train on, in place of `data.train`.
             An item is `(lq, hq)`, or a mapping with `"lq"` and `"gt"`. Without the LQ clip, the configuration's
             `degradation` makes it. Clips are `[T, 3, H, W]` and images `[3, H, W]`, in [0, 1] or uint8. Items load in
-            `data.threads` forked processes, and torch, `random` and NumPy are seeded before each.
+            this process, or in `data.workers` forked ones. Before each, torch, `random` and NumPy are seeded.
         resume: Continue from the output folder's latest checkpoint, or start from scratch if it has none. Without
             this, a folder that has a checkpoint raises ValueError.
     """

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "core/data_wait.h"
 #include "core/duration.h"
 #include "core/quiet_work.h"
 #include "core/terminal.h"
@@ -163,6 +164,7 @@ ProgressRow Progress::row(double done) const {
                   .time = format_duration(elapsed),
                   .values = values_};
   if (done_ == before_ && format == ProgressFormat::text) row.stage = WorkStage::describe();
+  if (std::string wait = DataWait::describe(); !wait.empty()) row.stage = std::move(wait);
   if (total_ <= 0 || done_ > total_) {  // the total was an estimate
     row.count = std::to_string(whole);
   } else if (rate <= 0) {

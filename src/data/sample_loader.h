@@ -21,9 +21,12 @@ struct LoaderOptions {
   /// blocks.
   std::uint64_t repeats = 1;
   std::uint64_t global_batch = 1, local_batch = 1;  ///< of all ranks, and of this loader
+  /// Whether the samples are for training steps, each of which takes `global_batch` uids.
+  bool for_training = false;
 };
 
-/// Makes samples ahead of their use in worker threads and hands them out in order.
+/// Makes samples ahead of their use in worker threads and hands them out in order. Unless the
+/// source has `workers()`, the constructor and `next` call its `read` on their own thread.
 class SampleLoader {
  public:
   /// The uid of the n-th sample that this loader hands out.
@@ -51,7 +54,9 @@ class SampleLoader {
   };
   std::map<std::uint64_t, Pending> pending_;  ///< by position; not handed out yet
   double waited_ = 0;
-  c10::ThreadPool workers_;  ///< the last member, for its threads use the others
+  // The pools come last, because their threads use the members above them.
+  c10::ThreadPool workers_;
+  c10::ThreadPool readers_;  ///< one thread for each of the source's `workers()`
 };
 
 }  // namespace oasis::data

@@ -21,10 +21,15 @@ at::Tensor sharpen(const at::Tensor& clip, const SharpenOptions& options) {
   return (frames + options.strength * difference * counts).clamp(-1, 1).view(clip.sizes());
 }
 
-TrainingSample SharpenedSource::sample(std::uint64_t uid) const {
-  TrainingSample sample = source_->sample(uid);
-  if (!exempt_(uid)) sample.hq = sharpen(sample.hq, options_);
-  return sample;
+TrainingSample SharpenedSource::sample(std::uint64_t uid) const { return read(uid, {})(); }
+
+std::function<TrainingSample()> SharpenedSource::read(std::uint64_t uid,
+                                                      std::optional<std::int64_t> step) const {
+  return [this, uid, finish = source_->read(uid, step)] {
+    TrainingSample sample = finish();
+    if (!exempt_(uid)) sample.hq = sharpen(sample.hq, options_);
+    return sample;
+  };
 }
 
 std::vector<TrainingSample> SharpenedSource::samples_of_block(

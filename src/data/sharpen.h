@@ -34,6 +34,9 @@ class SharpenedSource : public SampleSource {
   bool can_repeat() const override { return source_->can_repeat(); }
   std::vector<TrainingSample> samples_of_block(
       std::uint64_t block, const std::vector<std::uint64_t>& uids) const override;
+  std::optional<std::int64_t> workers() const override { return source_->workers(); }
+  std::function<TrainingSample()> read(std::uint64_t uid,
+                                       std::optional<std::int64_t> step) const override;
 
  private:
   std::shared_ptr<const SampleSource> source_;

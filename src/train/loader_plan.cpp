@@ -61,7 +61,15 @@ void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int w
                                  : std::min(data.ahead, (ram - data.ahead * sample) / thread);
     data.threads = std::max<std::int64_t>(std::min(cpus, fit), 1);
   }
-  if (data.automatic_ahead) data.ahead = ahead_per_thread * data.threads;
+  if (data.automatic_ahead) data.ahead = ahead_per_thread * std::max(data.threads, data.workers);
+}
+
+std::int64_t count_workers(TrainConfig config, std::int64_t cpus, std::int64_t ram) {
+  if (!config.data.automatic_workers) return config.data.workers;
+  // A worker holds one sample, as a loader thread for a program's own samples does.
+  config.data.automatic_threads = true;
+  size_loader(config, cpus, ram);
+  return config.data.threads;
 }
 
 MachineShare share_of_machine(Comm& comm) {
@@ -92,10 +100,17 @@ std::string LoaderWatch::add(double seconds, double waited, const DataConfig& da
   if (steps_ <= least_steps || seconds_ < least_seconds || waited_ < tolerated * seconds_)
     return {};
   warned_ = true;
+  const double fraction = std::min(waited_ / seconds_, 0.999);
+  if (data.reads_items) {
+    return fmt::format(
+        "training waits {:.0f}% of the time for data. Raise data.workers (now {}) to read the "
+        "dataset in more processes{}. If the degradation is the slow part, raise data.threads",
+        100 * fraction, data.workers,
+        data.automatic_ahead ? "" : ", and keep data.ahead at least as high");
+  }
   // Estimate the loader threads needed. If training waits for `fraction` of the time, the loader
   // needs 1 / (1 - fraction) times as many threads as are busy now.
   const std::int64_t busy = std::min(data.threads, data.ahead);
-  const double fraction = std::min(waited_ / seconds_, 0.999);
   const double repeats =
       std::min(4.0, std::ceil(static_cast<double>(data.repeats) / (1 - fraction)));
   const std::string or_repeats =

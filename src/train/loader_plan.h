@@ -33,6 +33,9 @@ std::int64_t loader_thread_bytes(const TrainConfig& config);
 /// CPUs and may use `ram` bytes for its data loader. The loader always gets at least one thread.
 void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int world = 1);
 
+/// Returns the number that `data.workers` stands for, in a process as for `size_loader`.
+std::int64_t count_workers(TrainConfig config, std::int64_t cpus, std::int64_t ram);
+
 /// How one rank shares its machine with other ranks.
 struct MachineShare {
   /// The CPUs that this rank may use, divided by the number of ranks with the same CPU affinity.

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "config/degradation_file.h"
+#include "core/memory.h"
 #include "core/precision.h"
+#include "core/threads.h"
 #include "data/packed_samples.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -60,6 +62,19 @@ void warn_of_idle_steps(const TrainConfig& config, const Warn& warn) {
   }
 }
 
+/// Notes the workers that `source` has started, and prefetches enough samples to keep them busy.
+void adopt_workers(TrainConfig& config, const data::SampleSource& source, const Warn& warn) {
+  DataConfig& data = config.data;
+  data.reads_items = source.workers().has_value();
+  if (!data.reads_items && (data.automatic_workers || data.workers > 0)) {
+    warn(
+        "data.workers is ignored: it counts the processes that read a Python dataset, and this "
+        "run has none. Set data.threads instead");
+  }
+  data.workers = source.workers().value_or(0);
+  if (data.reads_items) size_loader(config, cpu_count(), available_memory() / 2);
+}
+
 Trainer make_trainer(RunSession& session, const StartOptions& options,
                      const Extensions& extensions) {
   const TrainConfig& config = session.config;
@@ -98,6 +113,7 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
         "larger than the crop (data.margin, data.extra_frames), not pairs or packed samples");
     prepared.data.repeats = 1;
   }
+  adopt_workers(prepared, *source, warn);
   warn_of_idle_steps(config, warn);
   const c10::Device device = device_of_rank(options.device, placement);
   if (!dry_run) keep_finished_settings(prepared);

@@ -61,6 +61,9 @@ struct DataConfig : data::CropOptions {
   std::int64_t ahead = 4;    ///< samples kept ready
   std::int64_t repeats = 1;  ///< samples per degraded block
   bool automatic_threads = false, automatic_ahead = false;  ///< `auto`; see `size_loader`
+  std::int64_t workers = 0;  ///< processes that read a Python dataset
+  bool automatic_workers = false;  ///< `auto`; see `count_workers`
+  bool reads_items = false;  ///< no key: whether the samples come from a Python dataset
   bool packed = false;  ///< no key: whether `train` holds packed samples
   std::int64_t largest_frame = 0;  ///< no key: its pixels, once `train` has been indexed
   /// No key: the test clips that the run leaves out of `train`; see `TrainingState::held_out`.

@@ -2,11 +2,13 @@
 
 import copy
 import os
+import zipfile
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any
 
+import cv2
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
@@ -16,6 +18,7 @@ from torch.utils.data import Dataset, Subset, TensorDataset, random_split
 
 import oasis_vsr as ov
 from plain_loop import TIMESTEP
+from support import write_clip
 
 
 def layers() -> nn.Sequential:
@@ -247,6 +250,40 @@ class OpenedLazily(Dataset[Any]):
         return hq[..., ::4, ::4], hq
 
 
+class InArchive(Dataset[Any]):
+    """Keeps a ZIP file open."""
+
+    def __init__(self) -> None:
+        with zipfile.ZipFile("clips.zip", "w") as archive:
+            for index, clip in enumerate(clips(4, 64)):
+                archive.writestr(str(index), (255 * clip).byte().numpy().tobytes())
+        self.archive = zipfile.ZipFile("clips.zip")
+
+    def __len__(self) -> int:
+        return 4
+
+    def __getitem__(self, index: int) -> Any:
+        hq = torch.frombuffer(bytearray(self.archive.read(str(index))), dtype=torch.uint8).view(5, 3, 64, 64)
+        return hq[..., ::4, ::4], hq
+
+
+class InVideo(Dataset[Any]):
+    """Keeps a video open. Its decoder has threads, which a forked worker would lack."""
+
+    def __init__(self) -> None:
+        Path("clips.mkv").unlink(missing_ok=True)
+        write_clip(Path("clips.mkv"), (255 * clips(4, 64)).byte().flatten(0, 1))
+        self.video = cv2.VideoCapture("clips.mkv", cv2.CAP_FFMPEG, [cv2.CAP_PROP_N_THREADS, 2])
+
+    def __len__(self) -> int:
+        return 4
+
+    def __getitem__(self, index: int) -> Any:
+        self.video.set(cv2.CAP_PROP_POS_FRAMES, 5 * index)
+        hq = torch.stack([torch.from_numpy(self.video.read()[1]) for _ in range(5)]).permute(0, 3, 1, 2)
+        return hq[..., ::4, ::4], hq
+
+
 def split_and_joined() -> Dataset[Any]:
     first, _ = random_split(TensorDataset(clips(6, 16), clips(6, 64)), [2, 4], torch.Generator().manual_seed(0))
     return first + Subset(Pairs(lambda lq, hq: (1 - lq, 1 - hq)), [3, 0])
@@ -262,5 +299,19 @@ DATASET_HABITS: dict[str, Callable[[], Dataset[Any]]] = {
     "noise_beyond_the_range": lambda: Pairs(lambda lq, hq: (1.2 * lq - 0.1, hq)),
     "degrade_in_the_dataset": lambda: Pairs(lambda _, hq: (ov.degrade(hq, "light", seed=0), hq)),
     "file_opened_lazily": OpenedLazily,
+    "archive_kept_open": InArchive,
+    "video_kept_open": InVideo,
     "split_and_joined": split_and_joined,
+}
+
+
+def curriculum(step: int) -> Any:
+    """Its input loses contrast with each step."""
+    return clips(1, 16)[0] / (1 + step), clips(1, 64)[0]
+
+
+# Each row has a function that makes a dataset's only item for a step, and the losses besides the pixel loss.
+# test_habits.py trains with them.
+ITEM_HABITS: dict[str, tuple[Callable[[int], Any], dict[str, Any]]] = {
+    "curriculum": (curriculum, {}),
 }

@@ -7,7 +7,9 @@ import random
 import resource
 import signal
 import socket
+import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -20,7 +22,7 @@ import pytest
 import torch
 import torch.nn.functional as F
 from torch import Tensor
-from torch.utils.data import ChainDataset, DataLoader, Dataset
+from torch.utils.data import ChainDataset, DataLoader, Dataset, get_worker_info
 
 import oasis_vsr as ov
 from habits import DATASET_HABITS, clips
@@ -57,8 +59,12 @@ def seen(dataset: Any, *overrides: str, output: str = "run") -> list[Pair]:
     return pairs
 
 
-@pytest.mark.parametrize("habit", DATASET_HABITS)
-def test_an_epoch_has_the_items_of_a_data_loader(habit: str) -> None:
+@pytest.mark.parametrize(
+    ("habit", "settings"),
+    [(habit, []) for habit in DATASET_HABITS]
+    + [(habit, ["data.workers=2"]) for habit in DATASET_HABITS if habit != "video_kept_open"],
+)
+def test_an_epoch_has_the_items_of_a_data_loader(habit: str, settings: list[str]) -> None:
     def as_clip(batch: Tensor) -> Tensor:
         return batch.flatten(0, -4) / (255 if batch.dtype == torch.uint8 else 1)
 
@@ -66,7 +72,7 @@ def test_an_epoch_has_the_items_of_a_data_loader(habit: str) -> None:
     for batch in DataLoader(DATASET_HABITS[habit]()):
         lq, hq = (batch["lq"], batch["gt"]) if isinstance(batch, dict) else batch
         expected.append((as_clip(lq).float(), as_clip(hq).float()))
-    found = seen(lambda _: DATASET_HABITS[habit](), "data.threads=2")
+    found = seen(lambda _: DATASET_HABITS[habit](), *settings)
     for pairs in (expected, found):
         pairs.sort(key=lambda pair: float(pair[1].flatten()[0]))
     torch.testing.assert_close(found, expected)
@@ -99,7 +105,7 @@ def test_the_workers_may_exceed_the_soft_limit_of_open_files() -> None:
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (len(os.listdir("/proc/self/fd")) + 20, limits[1]))
     try:
-        assert train("train.steps=1", "data.threads=8", dataset=noise).step == 1
+        assert train("train.steps=1", "data.workers=8", dataset=noise).step == 1
     finally:
         resource.setrlimit(resource.RLIMIT_NOFILE, limits)
 
@@ -118,9 +124,100 @@ def test_a_slow_item_is_reported_and_may_be_a_flipped_numpy_view(monkeypatch: py
 
     monkeypatch.setattr("oasis_vsr._dataset._SLOW_ITEM_SECONDS", 0)
     monkeypatch.setattr("oasis_vsr._dataset.warnings", SimpleNamespace(warn=warn))
-    pairs = seen(lambda _: Items(load))
+    pairs = seen(lambda _: Items(load), "data.workers=1")
     assert "of the dataset has been loading" in messages[0]
     torch.testing.assert_close(pairs[0][1], HQ.flip(-1))
+
+
+def test_the_progress_line_says_that_the_run_waits_for_an_item(capfd: pytest.CaptureFixture[str]) -> None:
+    def load(_: int) -> Tensor:
+        deadline = time.monotonic() + 60
+        while ov.current_step() == 1 and " s for data" not in capfd.readouterr().err:
+            assert time.monotonic() < deadline
+            time.sleep(0.05)
+        return HQ
+
+    assert train("batch.global=1", "data.ahead=1", dataset=lambda _: Items(load)).step == 2
+
+
+def test_without_workers_items_are_read_on_the_training_thread_and_leave_no_trace() -> None:
+    kept, readers = HQ[0].clone(), set()
+
+    def load(_: int) -> Tensor:
+        readers.add((os.getpid(), threading.get_ident(), get_worker_info(), torch.get_num_threads()))
+        return kept
+
+    def note_generators(_: ov.StepInfo) -> None:
+        draws.append((torch.rand(()).item(), random.random(), np.random.rand()))
+
+    draws: list[tuple[float, ...]] = []
+    threads = torch.get_num_threads()
+    torch.set_num_threads(2)
+    try:
+        train(dataset=lambda _: Items(load), on_step=note_generators)
+        assert torch.get_num_threads() == 2
+    finally:
+        torch.set_num_threads(threads)
+    assert readers == {(os.getpid(), threading.get_ident(), None, 1)}
+    assert kept.equal(HQ[0])
+    train("output=other", "data.workers=1", dataset=lambda _: Items(load), on_step=note_generators)
+    assert draws[:2] == draws[2:]
+
+
+def test_all_workers_read_at_once_and_know_their_numbers() -> None:
+    all_reading = multiprocessing.get_context("fork").Barrier(5)
+
+    def load(_: int) -> Tensor:
+        info = get_worker_info()
+        assert info is not None
+        assert (info.num_workers, info.seed, len(info.dataset)) == (5, torch.initial_seed(), 4)  # type: ignore[arg-type]
+        if not Path(f"worker-{info.id}").exists():
+            Path(f"worker-{info.id}").touch()
+            all_reading.wait(60)
+        return HQ
+
+    train("data.workers=5", "data.threads=1", dataset=lambda _: Items(load))
+    assert sorted(map(str, Path().glob("worker-*"))) == [f"worker-{number}" for number in range(5)]
+
+
+def test_a_worker_has_its_own_offset_in_an_inherited_file() -> None:
+    Path("levels").write_bytes(bytes(range(100)))
+    with open("levels", "rb", buffering=0) as file:
+        file.seek(7)
+        items = Items(lambda _: torch.full((3, 64, 64), file.read(1)[0], dtype=torch.uint8))
+        pairs = seen(lambda _: items, "data.workers=1")
+        assert file.tell() == 7
+    assert [round(255 * hq.mean().item()) for _, hq in pairs] == [7, 8, 9, 10]
+
+
+def test_a_worker_can_terminate_a_program() -> None:
+    def load(_: int) -> Tensor:
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as program:
+            program.terminate()
+        assert program.returncode == -signal.SIGTERM
+        return HQ
+
+    assert train("data.workers=1", dataset=lambda _: Items(load)).step == 2
+
+
+def test_workers_without_a_dataset_are_reported(capfd: pytest.CaptureFixture[str]) -> None:
+    train("train.steps=1", "data.workers=2")
+    assert "data.workers is ignored" in capfd.readouterr().err
+
+
+def test_the_current_step_is_0_for_the_projector_and_the_routing() -> None:
+    steps: list[int] = []
+
+    def load(_: int) -> Tensor:
+        steps.append(ov.current_step())
+        return HQ
+
+    settings = "start=wan-mini", "head_map=start", "projector_init=ridge", "projector_init_samples=4", "train.steps=1"
+    train(*settings, "data.ahead=1", dataset=lambda _: Items(load, 1))
+    # The last three are the step's two items, and one that is read ahead.
+    assert len(steps) > 8
+    assert steps == [0] * (len(steps) - 1) + [1]
+    assert ov.current_step() == 0
 
 
 def draw(index: int) -> Tensor:
@@ -136,12 +233,12 @@ def test_the_order_and_the_draws_depend_on_the_seed_and_the_epoch_but_not_on_the
             made.append((torch.rand(()).item(), random.random(), np.random.rand()))
             return Items(draw, 6)
 
-        settings = f"seed={seed}", f"data.threads={workers}", "batch.global=6"
+        settings = f"seed={seed}", f"data.workers={workers}", "batch.global=6"
         pairs = seen(dataset, *settings, output=f"run-{seed}-{workers}")
         return torch.stack([hq.flatten()[:4] for _, hq in pairs])
 
     made: list[tuple[float, ...]] = []
-    first, again, other = draws(1, 1), draws(1, 3), draws(2, 1)
+    first, again, other = draws(1, 0), draws(1, 3), draws(2, 0)
     assert first.equal(again)
     assert made[0] == made[1]
     assert not set(made[0]) & set(made[2])
@@ -251,11 +348,19 @@ def fail(error: Exception) -> NoReturn:
 )
 def test_a_failing_worker_ends_the_run_with_its_cause(failure: Any, error: type[Exception], message: str) -> None:
     with pytest.raises(error, match=message) as raised:
-        train("data.threads=2", dataset=lambda _: Items(lambda index: failure() if index == 2 else HQ))
+        train("data.workers=2", dataset=lambda _: Items(lambda index: failure() if index == 2 else HQ))
     if failure.func is fail:
         assert "item 2 of the dataset" in str(raised.value.__cause__)
         assert "in fail\n" in str(raised.value.__cause__)
     assert multiprocessing.active_children() == []
+
+
+def test_a_failing_item_without_workers_ends_the_run_at_its_step() -> None:
+    items = Items(lambda _: fail(FileNotFoundError("a.png")) if ov.current_step() == 1 else HQ, 1)
+    with pytest.raises(FileNotFoundError, match=r"a\.png") as raised:
+        train(dataset=lambda _: items)
+    assert "item 0 of the dataset" in str(raised.value.__cause__)
+    assert Path("run/checkpoints/step-00000001").exists()
 
 
 def test_the_workers_are_forked_before_the_run_has_its_lock_and_losses() -> None:
@@ -270,7 +375,7 @@ def test_the_workers_are_forked_before_the_run_has_its_lock_and_losses() -> None
         made.extend(multiprocessing.active_children())
         return {}
 
-    train("data.threads=3", dataset=lambda _: Items(load), losses=losses)
+    train("data.workers=3", dataset=lambda _: Items(load), losses=losses)
     assert len(made) == 3
 
 
@@ -333,7 +438,7 @@ def test_a_run_resumes_exactly_after_sigterm_and_sigkill_and_leaves_no_worker(ra
     settings = SELECT, write_test_set(), "evaluation.metrics=[grainy]", "train.validate_every=2"
     settings_of_steps = "train.steps=5", "train.save_every=3", "batch.global=4"
     options = "--resume", *(f"--set={setting}" for setting in (*settings, *settings_of_steps))
-    loader = f"--set=data.threads={workers}", f"--set=data.ahead={workers}"
+    loader = f"--set=data.workers={workers}", f"--set=data.ahead={workers}"
     for code in (143, -signal.SIGKILL):
         assert run_main(*options, *loader, ranks=ranks, dataset=noise, on_step=interrupt) == {code}
     pids = [file.name.removeprefix("worker-") for file in Path().glob("worker-*")]
@@ -344,7 +449,7 @@ def test_a_run_resumes_exactly_after_sigterm_and_sigkill_and_leaves_no_worker(ra
         time.sleep(0.01)
     assert Path("run/checkpoints/step-00000003").exists()
     assert run_main(*options, *loader, ranks=ranks, dataset=noise) == {0}
-    assert run_main(*options, "--out=whole", f"--set=data.threads={4 - workers}", ranks=ranks, dataset=noise) == {0}
+    assert run_main(*options, "--out=whole", ranks=ranks, dataset=noise) == {0}
     assert weights() == weights("whole")
     assert logged("evaluation/set/grainy") == logged("evaluation/set/grainy", "whole") != {}
     assert Path("run/script.py").read_text() == Path(__file__).read_text()

@@ -18,7 +18,7 @@ from torch import Tensor
 
 import oasis_vsr as ov
 from adapter_habits import ADAPTER_HABITS
-from habits import HABITS
+from habits import HABITS, ITEM_HABITS
 from plain_loop import EPS, LR, WEIGHT_DECAY, Sample, modules_of, train_plainly
 from support import ROOT, run
 
@@ -81,6 +81,8 @@ def setup(training_folder: Path, tmp_path_factory: pytest.TempPathFactory) -> It
 
 def make_parts(habit: str) -> dict[str, Any]:
     torch.manual_seed(1)
+    if habit in ITEM_HABITS:
+        return dict(ITEM_HABITS[habit][1])
     return HABITS[habit]() if habit in HABITS else {"adapter": ADAPTER_HABITS[habit]()}
 
 
@@ -88,12 +90,33 @@ def register_adapter(habit: str) -> None:
     ov.register_adapter("habit", lambda *_: make_parts(habit)["adapter"])
 
 
+class OneItem(torch.utils.data.Dataset[Any]):
+    def __init__(self, habit: str) -> None:
+        self.make_item = ITEM_HABITS[habit][0]
+
+    def __len__(self) -> int:
+        return 1
+
+    def __getitem__(self, index: int) -> Any:
+        return self.make_item(ov.current_step())
+
+
+def batches_of(setup: Setup, habit: str) -> list[list[Sample]]:
+    if habit not in ITEM_HABITS:
+        return setup.batches
+    batches = [torch.utils.data.default_collate([ITEM_HABITS[habit][0](step)]) for step in range(STEPS)]
+    return [2 * [(2 * lq.transpose(1, 2) - 1, 2 * hq.transpose(1, 2) - 1)] for lq, hq in batches]
+
+
 def train_rank(config: Path, output: Path, habit: str, environment: dict[str, str]) -> None:
     os.environ.update(environment)
     register_adapter(habit)
     losses = make_parts(habit)
     adapter = ["adapter.name=habit"] if losses.pop("adapter", None) else []
-    ov.train(config, [f"output={output}", *adapter], "cpu", lambda _: losses, resume=True)
+    dataset = (lambda _: OneItem(habit)) if habit in ITEM_HABITS else None
+    # A resumed run changes from no workers to two.
+    workers = ["data.workers=2"] if dataset and (output / "checkpoints").exists() else []
+    ov.train(config, [f"output={output}", *adapter, *workers], "cpu", lambda _: losses, dataset=dataset, resume=True)
     torch.save(modules_of(losses).state_dict(), output / f"losses-{environment.get('RANK', 0)}.pt")
 
 
@@ -123,10 +146,10 @@ def output(tmp_path: Path) -> Iterator[Path]:
 
 @pytest.mark.filterwarnings("ignore:None of the inputs have requires_grad")
 @pytest.mark.parametrize("ranks", [1, 2])
-@pytest.mark.parametrize("habit", [*HABITS, *ADAPTER_HABITS])
+@pytest.mark.parametrize("habit", [*HABITS, *ADAPTER_HABITS, *ITEM_HABITS])
 def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, output: Path, habit: str, ranks: int) -> None:
     start = setup.weights | modules_of(make_parts(habit)).state_dict()
-    expected = train_plainly(setup.start, make_parts(habit), setup.batches, ranks)
+    expected = train_plainly(setup.start, make_parts(habit), batches_of(setup, habit), ranks)
     found = train(setup, output, habit, ranks)
     assert found.keys() == expected.keys()
     wrong = {}

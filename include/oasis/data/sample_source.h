@@ -4,6 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -68,6 +70,18 @@ class SampleSource {
     std::vector<TrainingSample> samples(uids.size());
     for (std::size_t i = 0; i < uids.size(); ++i) samples[i] = sample(uids[i]);
     return samples;
+  }
+
+  // Internal: for a Python dataset, whose items are read apart from their degradation; may change.
+
+  /// How many threads may call `read` at once (`data.workers`). With 0, only the training thread
+  /// may call it. Empty if the source does not read items.
+  virtual std::optional<std::int64_t> workers() const { return std::nullopt; }
+  /// Reads the item of sample `uid`, and returns a function that does the remaining work on any
+  /// thread. `step` is the training step that will use the sample, if there is one.
+  virtual std::function<TrainingSample()> read(std::uint64_t uid,
+                                               std::optional<std::int64_t> /*step*/) const {
+    return [this, uid] { return sample(uid); };
   }
 };
 

@@ -118,7 +118,10 @@ DataConfig read_data(const ConfigNode& node, bool has_samples) {
   read(node, "flip", data.flip);
   read(node, "turn", data.turn);
   data.automatic_threads = read_word(node, "threads", "auto", false, Effect::none);
-  data.automatic_ahead = read_word(node, "ahead", "auto", data.automatic_threads, Effect::none);
+  data.automatic_workers = read_word(node, "workers", "auto", false, Effect::none);
+  if (!data.automatic_workers) read(node, "workers", data.workers, 0, 256, Effect::none);
+  const bool ahead_follows = data.automatic_threads || data.automatic_workers || data.workers > 0;
+  data.automatic_ahead = read_word(node, "ahead", "auto", ahead_follows, Effect::none);
   if (!data.automatic_threads) read(node, "threads", data.threads, 1, 256, Effect::none);
   if (!data.automatic_ahead) read(node, "ahead", data.ahead, 1, 4096, Effect::none);
   node.reject_unknown();

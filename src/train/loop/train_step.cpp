@@ -91,7 +91,8 @@ void TrainStep::start_loader(std::int64_t steps_done) {
                                     device_.is_cuda(),
                                     static_cast<std::uint64_t>(config_.data.repeats),
                                     global,
-                                    local};
+                                    local,
+                                    /*for_training=*/true};
   loader_ = std::make_unique<data::SampleLoader>(
       source_, [=](std::uint64_t n) { return first + n / local * global + n % local; }, options);
 }

@@ -51,16 +51,22 @@ class OwnSamples final : public data::SampleSource {
   OwnSamples(std::shared_ptr<const data::SampleSource> source, TrainConfig config)
       : source_(std::move(source)), config_(std::move(config)) {}
 
-  data::TrainingSample sample(std::uint64_t uid) const override {
-    data::TrainingSample pair = source_->sample(uid);
-    pair.uid = uid;
-    if (pair.origin.empty()) pair.origin = fmt::format("sample {}", uid);
-    check_hq(pair);
-    pair.lq.defined() ? check_lq(pair) : make_lq(pair);
-    return pair;
+  data::TrainingSample sample(std::uint64_t uid) const override { return read(uid, {})(); }
+
+  std::function<data::TrainingSample()> read(std::uint64_t uid,
+                                             std::optional<std::int64_t> step) const override {
+    return [this, uid, finish = source_->read(uid, step)] {
+      data::TrainingSample pair = finish();
+      pair.uid = uid;
+      if (pair.origin.empty()) pair.origin = fmt::format("sample {}", uid);
+      check_hq(pair);
+      pair.lq.defined() ? check_lq(pair) : make_lq(pair);
+      return pair;
+    };
   }
 
   std::size_t epoch_size() const override { return source_->epoch_size(); }
+  std::optional<std::int64_t> workers() const override { return source_->workers(); }
 
  private:
   void check_hq(const data::TrainingSample& pair) const {

@@ -397,9 +397,10 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
 void for_each_sample(std::shared_ptr<const data::SampleSource> source, std::int64_t first,
                      std::int64_t end, std::int64_t threads, const std::string& what,
                      const std::function<void(const data::TrainingSample&)>& take) {
+  const std::int64_t ahead = 2 * std::max(threads, source->workers().value_or(0));
   data::SampleLoader loader(
       std::move(source), [first](std::uint64_t n) { return static_cast<std::uint64_t>(first) + n; },
-      {threads, /*ahead=*/2 * threads});
+      {threads, ahead});
   Progress progress(what, "samples", end, first);
   for (std::int64_t n = first; n < end; ++n) {
     throw_if_interrupted();

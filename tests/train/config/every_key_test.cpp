@@ -82,8 +82,8 @@ class ConfigurationKeys : public Adapters {
   void check_effect(const std::string& key, const TrainConfig& before,
                     const TrainConfig& now) const {
     static const std::regex neutral(
-        R"(output|evaluation\..*|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
-        R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
+        R"(output|evaluation\..*|data\.(threads|workers|ahead)|train\.(validat.*|best_metric|)"
+        R"(save_every|keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
     static const std::regex unused(R"(loss\.(lpips_trunk|lpips_linear|raft))");
     const auto is_key = [&key](const std::string& each) {
       return (each + ".").starts_with(key + ".");
@@ -247,6 +247,7 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("data.flip=false", !c.data.flip),
          ROW("data.turn=true", c.data.turn),
          ROW("data.threads=7", c.data.threads == 7),
+         ROW("data.workers=7", c.data.workers == 7),
          ROW("data.ahead=7", c.data.ahead == 7),
          ROW("data.repeats=7", c.data.repeats == 7),
          ROW("sharpen.radius=7", c.sharpen && c.sharpen->radius == 7),

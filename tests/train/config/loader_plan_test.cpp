@@ -50,6 +50,16 @@ TEST(LoaderPlan, StatedNumbersStay) {
             std::pair(5, 10));
 }
 
+TEST(LoaderPlan, AutoWorkersTakeTheCpusButNoMoreThanArePrefetched) {
+  const auto workers = [](const std::vector<std::string>& keys) {
+    return count_workers(with_loader_keys(keys), /*cpus=*/12, /*ram=*/std::int64_t{1} << 40);
+  };
+  EXPECT_EQ(workers({}), 0);
+  EXPECT_EQ(workers({"data.workers=20"}), 20);
+  EXPECT_EQ(workers({"data.workers=auto", "data.threads=1"}), 12);
+  EXPECT_EQ(workers({"data.workers=auto", "data.ahead=5"}), 5);
+}
+
 TEST(LoaderPlan, TheCpuRecipesFollowTheMachine) {
   for (const char* recipe : {"finetune", "mini-stage1", "mini-stage2", "mini-adapt",
                              "mini-autoencoder", "mini-pretrain", "mini-decoder"}) {
@@ -124,6 +134,15 @@ TEST(LoaderWatch, NamesUpToFourRepeatsWhereTheyCanHelp) {
   EXPECT_THAT(warning(true, 3), ::testing::ContainsRegex("data.threads.*repeats=2.*untested"));
   EXPECT_THAT(warning(true, 9), ::testing::HasSubstr("repeats=4"));
   EXPECT_THAT(warning(false, 9), ::testing::EndsWith("data.ahead"));
+}
+
+TEST(LoaderWatch, NamesTheWorkersOfAPythonDataset) {
+  DataConfig data;
+  data.reads_items = true;
+  LoaderWatch watch;
+  std::string text;
+  for (int step = 0; step < 9; ++step) text += watch.add(10, 3, data);
+  EXPECT_THAT(text, ::testing::ContainsRegex("30% of the time.*Raise data.workers .now 0"));
 }
 
 TEST(LoaderWatch, StartUpDoesNotCount) {
