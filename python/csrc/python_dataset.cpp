@@ -18,6 +18,7 @@
 #include "core/worker_thread.h"
 #include "data/sample_source.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "train/distributed/rank_group.h"
 #include "train/loader_plan.h"
 #include "train/sample_draws.h"
@@ -58,8 +59,10 @@ void PythonDataset::open(const train::TrainConfig& config, const config::ConfigN
   config_ = config;
   const std::string settings = config::SettingsSection<>(root, "custom").read_as_json();
   const auto seed = static_cast<std::int64_t>(config.seed);
+  warns_of_lq_key_ = train::find_placement(train::process_environment).rank == 0;
   workers_ = workers_of_rank(config);
-  size_ = call_python("open_dataset", {settings, seed, workers_})[0].toInt();
+  size_ = call_python("open_dataset", {settings, seed, workers_, std::int64_t{config.scale}})[0]
+              .toInt();
 }
 
 std::function<data::TrainingSample()> PythonDataset::read(std::uint64_t uid,
@@ -69,9 +72,15 @@ std::function<data::TrainingSample()> PythonDataset::read(std::uint64_t uid,
       c10::make_scope_exit([threads = at::get_num_threads()] { omp_set_num_threads(threads); });
   use_one_openmp_thread();
   const auto index = static_cast<std::int64_t>(data::clip_of_sample(uid, size_, config_.seed));
-  const std::vector<at::Tensor> clips =
-      call_python("load_item", {index, seed_of_item(config_, uid), step})[0].toTensorVector();
-  return [index, clips] {
+  const auto item = call_python(
+      "load_item", {index, seed_of_item(config_, uid), step, static_cast<std::int64_t>(uid)});
+  if (!item[1].isNone() && warns_of_lq_key_.exchange(false)) {
+    log::warn(
+        "item {} of the dataset has no key 'lq', so the model's input is made by degrading 'gt'. "
+        "If its clip {} is meant as that input, rename the key to 'lq'",
+        index, item[1].toStringRef());
+  }
+  return [index, clips = item[0].toTensorVector()] {
     data::TrainingSample pair;
     pair.origin = fmt::format("item {} of the dataset", index);
     pair.hq = as_training_clip(pair.origin, "hq", clips[0]);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -28,6 +29,7 @@ class PythonDataset final : public data::SampleSource {
   train::TrainConfig config_;
   std::size_t size_ = 0;
   std::int64_t workers_ = 0;
+  mutable std::atomic<bool> warns_of_lq_key_ = false;  ///< on rank 0, until it has warned
 };
 
 }  // namespace oasis::python

@@ -54,8 +54,9 @@ class PythonTerm final : public train::ModuleTerm {
     for (const auto& [down, right] : in.shifts) shifts.insert(shifts.end(), {down, right});
     // An undefined tensor arrives as None.
     const std::vector tensors{in.video, in.hq, in.lq, in.latent, in.target_latent, in.lq_latent};
-    const auto result =
-        call_python("compute_loss", {index_, tensors, shifts, in.step, in.updates_model});
+    const std::vector<std::int64_t> uids(in.uids.begin(), in.uids.end());
+    const auto result = call_python(
+        "compute_loss", {index_, tensors, shifts, in.step, in.updates_model, in.first_frame, uids});
     if (result[0].isNone()) return {};
     std::vector<train::LossValue> values;
     // The parts of a loss are only logged, so it is enough that their sum has a gradient.

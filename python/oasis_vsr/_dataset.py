@@ -24,6 +24,7 @@ from torch.utils.data import IterableDataset, default_convert
 from torch.utils.data._utils import worker as torch_worker
 
 from ._custom_metrics import _own_random_numbers
+from ._extra import Values, key_of_lq_clip, other_values, pickled, unpickled
 from ._losses import seed_generators
 
 _LIBC = ctypes.CDLL(None)  # conda's Python has no os.memfd_create
@@ -44,6 +45,14 @@ class Request(NamedTuple):
     item: int
     seed: int
     step: int | None
+    scale: int  # of the model
+    with_values: bool  # whether a loss may read the item's other values
+
+
+class Item(NamedTuple):
+    clips: list[Tensor]  # HQ, and LQ if there is one
+    values: Values  # those under the other keys of a mapping
+    key_of_lq: str | None  # of a clip that may be meant as LQ
 
 
 def current_step() -> int:
@@ -81,27 +90,30 @@ def _clips(item: Any, index: int) -> list[Tensor]:
     return [clip / 255 if clip.dtype == torch.uint8 else clip.detach() for clip in clips]
 
 
-def _read(dataset: Dataset, request: Request) -> list[Tensor]:
+def _read(dataset: Dataset, request: Request) -> Item:
     global _step
     _step = request.step or 0
     try:
         seed_cpu_generators(request.seed)
-        return _clips(dataset[request.item], request.item)
+        item = dataset[request.item]
+        clips = _clips(item, request.item)
+        values = other_values(item) if request.with_values else {}
+        return Item(clips, values, key_of_lq_clip(item, clips[0], request.scale))
     finally:
         _step = 0
 
 
-def _read_here(dataset: Dataset, request: Request) -> list[Tensor]:
+def _read_here(dataset: Dataset, request: Request) -> Item:
     """Reads an item in the trainer's process, as a worker would, and leaves the global generators unchanged."""
     with torch.random.fork_rng(devices=[]), _own_random_numbers(), torch.enable_grad():
         try:
-            clips = _read(dataset, request)
+            item = _read(dataset, request)
         except Exception as error:
             where = RuntimeError(f"item {request.item} of the dataset failed")
             where.__cause__ = error.__cause__ or error.__context__
             raise error from where
     # The trainer scales the clips in place, and the dataset may keep them.
-    return [clip.to("cpu", torch.float32, copy=True) for clip in clips]
+    return item._replace(clips=[clip.to("cpu", torch.float32, copy=True) for clip in item.clips])
 
 
 def _reopen_read_only_files() -> None:
@@ -183,29 +195,29 @@ class _Worker:
             )
             reply: object
             try:
-                clips = _read(dataset, request)
+                clips, values, key_of_lq = _read(dataset, request)
                 shapes = [clip.shape for clip in clips]
                 for shared, clip in zip(self._shared(shapes), clips, strict=True):
                     shared.copy_(clip)
-                reply = shapes, None, ""
+                reply = shapes, pickled(values), key_of_lq, None, ""
             except Exception as error:
-                reply = [], _picklable(error), traceback.format_exc()
+                reply = [], {}, None, _picklable(error), traceback.format_exc()
             sys.stdout.flush()  # This process ends by SIGKILL.
             connection.send(reply)
 
-    def load(self, request: Request) -> list[Tensor]:
+    def load(self, request: Request) -> Item:
         index = request.item
         try:
             self._connection.send(request)
             if not self._connection.poll(_SLOW_ITEM_SECONDS):
                 warnings.warn(self._describe_wait(index), stacklevel=1)
-            shapes, error, trace = self._connection.recv()
+            shapes, values, key_of_lq, error, trace = self._connection.recv()
         except (EOFError, ConnectionError):
             self._failure = self._failure or f"a worker {self._describe_end(index)}"
             raise RuntimeError(self._failure) from None
         if error is not None:
             raise error from RuntimeError(f"item {index} of the dataset failed in a worker:\n{trace}")
-        return [clip.clone() for clip in self._shared(shapes)]
+        return Item([clip.clone() for clip in self._shared(shapes)], unpickled(values), key_of_lq)
 
     def _describe_wait(self, index: int) -> str:
         return (
@@ -253,8 +265,8 @@ class DatasetReader:
                 self._idle.put(started.enter_context(contextlib.closing(_Worker(dataset, number, count))))
             self.close = started.pop_all().close
 
-    def load(self, request: Request) -> list[Tensor]:
-        """Returns float32 copies of an item's HQ clip and any LQ clip. With workers, this is thread-safe."""
+    def load(self, request: Request) -> Item:
+        """Returns an item, whose clips are float32 copies. With workers, this is thread-safe."""
         if self._count == 0:
             return _read_here(self._dataset, request)
         worker = self._idle.get()

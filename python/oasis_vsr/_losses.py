@@ -33,6 +33,10 @@ class LossInputs:
         updates_model: False in a step that updates only the critics (`optimizer.critic_updates`).
         velocity: Runs the DiT that is being trained on a latent `[B, C, frames, H, W]` with even H and W, at timesteps
             `[B]` from 0 to 1000. It returns the predicted velocity (noise minus clean latent), and is differentiable.
+        extra: The other values of a dataset's mapping items, by key. Tensors and arrays are stacked, and other values
+            come as lists. They keep the item's layout, range, dtype and frames.
+        first_frame: For each sample, the item's frame at which `video`, `hq` and `lq` begin. It is 0 unless
+            `train.decoded_frames` picks a window.
     """
 
     video: Tensor
@@ -45,6 +49,8 @@ class LossInputs:
     step: int
     updates_model: bool
     velocity: Callable[[Tensor, Tensor], Tensor]
+    extra: Mapping[str, Any] = dataclasses.field(default_factory=dict)
+    first_frame: list[int] = dataclasses.field(default_factory=list)
 
 
 LossValue = Tensor | Mapping[str, Tensor]

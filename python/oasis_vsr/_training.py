@@ -15,6 +15,7 @@ import torch
 from torch import Tensor
 
 from ._dataset import Dataset, DatasetReader, Request, seed_cpu_generators
+from ._extra import Extra, Pending
 from ._library import StrPath, callback
 from ._losses import Loss, Losses, LossInputs, seed_generators
 from ._overrides import Overrides, assignments
@@ -65,6 +66,8 @@ class _Run:
     settings: Settings
     losses: Losses
     reader: DatasetReader
+    scale: int
+    pending: Pending
 
 
 _RUN = _Run()
@@ -119,17 +122,22 @@ def _running(
         _RUNNING.release()
 
 
-@callback("open_dataset(str settings, int seed, int workers) -> int")
-def _open_dataset(settings: str, seed: int, workers: int) -> int:
+@callback("open_dataset(str settings, int seed, int workers, int scale) -> int")
+def _open_dataset(settings: str, seed: int, workers: int, scale: int) -> int:
+    _RUN.scale, _RUN.pending = scale, Pending()
     _RUN.settings = Settings.from_json(settings)
     seed_cpu_generators(seed)
     _RUN.reader = DatasetReader(_RUN.make_dataset(_RUN.settings), workers)
     return _RUN.reader.length
 
 
-@callback("load_item(int index, int seed, int? step) -> Tensor[]")
-def _load_item(index: int, seed: int, step: int | None) -> list[Tensor]:
-    return _RUN.reader.load(Request(index, seed, step))
+@callback("load_item(int index, int seed, int? step, int uid) -> (Tensor[], str?)")
+def _load_item(index: int, seed: int, step: int | None, uid: int) -> tuple[list[Tensor], str | None]:
+    with_values = step is not None and hasattr(_RUN, "losses") and bool(_RUN.losses.terms)
+    item = _RUN.reader.load(Request(index, seed, step, _RUN.scale, with_values))
+    if with_values:
+        _RUN.pending.add(uid, index, item.values)
+    return item.clips, item.key_of_lq
 
 
 @callback("create_losses(str settings) -> ((str, bool)[], Dict(str, int))")
@@ -152,16 +160,25 @@ def _loss_tensors(term: int, kind: str) -> dict[str, Tensor]:
 
 
 @callback(
-    "compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model) "
-    "-> (Tensor?, Dict(str, Tensor))"
+    "compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model, int[] first_frame, "
+    "int[] uids) -> (Tensor?, Dict(str, Tensor))"
 )
 def _compute_loss(
-    term: int, tensors: list[Tensor], shifts: list[int], step: int, updates_model: bool
+    term: int,
+    tensors: list[Tensor],
+    shifts: list[int],
+    step: int,
+    updates_model: bool,
+    first_frame: list[int],
+    uids: list[int],
 ) -> tuple[Tensor | None, dict[str, Tensor]]:
     video, hq, lq, latent, target_latent, lq_latent = tensors
     pairs = list(zip(shifts[::2], shifts[1::2], strict=True))
     velocity = torch.ops.oasis.velocity
-    inputs = LossInputs(video, hq, lq, latent, target_latent, lq_latent, pairs, step, updates_model, velocity)
+    extra = _RUN.pending.extra(uids, hq.device) if hasattr(_RUN, "pending") else Extra([], hq.device)
+    inputs = LossInputs(
+        video, hq, lq, latent, target_latent, lq_latent, pairs, step, updates_model, velocity, extra, first_frame
+    )
     return _RUN.losses.compute(_RUN.losses.terms[term], inputs)
 
 
@@ -235,6 +252,7 @@ def train(
             An item is `(lq, hq)`, or a mapping with `"lq"` and `"gt"`. Without the LQ clip, the configuration's
             `degradation` makes it. Clips are `[T, 3, H, W]` and images `[3, H, W]`, in [0, 1] or uint8. Items load in
             this process, or in `data.workers` forked ones. Before each, torch, `random` and NumPy are seeded.
+            A mapping's other keys reach the losses as `inputs.extra`.
         resume: Continue from the output folder's latest checkpoint, or start from scratch if it has none. Without
             this, a folder that has a checkpoint raises ValueError.
     """

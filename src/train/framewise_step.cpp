@@ -23,12 +23,17 @@ at::Tensor shifted_crop(const at::Tensor& video, const std::vector<PhiloxCounter
 
 }  // namespace
 
+std::int64_t first_chosen_frame(std::int64_t frames, std::int64_t count,
+                                const PhiloxCounter& draw) {
+  return count == 0 || count >= frames ? 0 : draw[0] % (frames - count + 1);
+}
+
 at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
                          const std::vector<PhiloxCounter>& draws) {
   if (count == 0 || count >= video.size(2)) return video;
   std::vector<at::Tensor> samples = video.unbind();
   for (std::size_t i = 0; i < samples.size(); ++i) {
-    samples[i] = samples[i].narrow(1, draws.at(i)[0] % (video.size(2) - count + 1), count);
+    samples[i] = samples[i].narrow(1, first_chosen_frame(video.size(2), count, draws.at(i)), count);
   }
   return at::stack(samples);
 }

@@ -18,6 +18,9 @@ namespace oasis::train {
 at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
                          const std::vector<PhiloxCounter>& draws);
 
+/// Returns the frame at which `choose_frames` begins in a sample of `frames` frames.
+std::int64_t first_chosen_frame(std::int64_t frames, std::int64_t count, const PhiloxCounter& draw);
+
 /// Maps LQ frames `[B, 3, 4n+1, h, w]` to restored frames of the same shape.
 using FrameRestorer = std::function<at::Tensor(const at::Tensor&)>;
 

@@ -325,6 +325,8 @@ at::Tensor TrainingLoss::sum_over_targets(const ValuesOf& values_of, const StepP
   const at::Tensor& predicted = video.defined() ? video : latent;
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
   const at::Tensor zero = at::zeros({}, predicted.options().dtype(wide));
+  std::vector<std::int64_t> first_frame = pass.first_frame;
+  if (first_frame.empty()) first_frame.resize(batch.uids.size());
   at::Tensor total = zero;
   for (const LossTarget& target : pass.targets) {
     const LossInputs inputs{.video = video.defined() ? video.to(wide) : video,
@@ -336,7 +338,9 @@ at::Tensor TrainingLoss::sum_over_targets(const ValuesOf& values_of, const StepP
                             .step = batch.step,
                             .lq_latent = pass.lq_latent,
                             .velocity = velocity_,
-                            .updates_model = batch.updates_model};
+                            .updates_model = batch.updates_model,
+                            .first_frame = first_frame,
+                            .uids = batch.uids};
     at::Tensor sum = zero;
     for (const LossValue& part : values_of(inputs)) {
       const std::string name = target.prefix + part.name;

@@ -307,11 +307,21 @@ DATASET_HABITS: dict[str, Callable[[], Dataset[Any]]] = {
 
 def curriculum(step: int) -> Any:
     """Its input loses contrast with each step."""
-    return clips(1, 16)[0] / (1 + step), clips(1, 64)[0]
+    return {"lq": clips(1, 16)[0] / (1 + step), "gt": clips(1, 64)[0]}
+
+
+def with_mask(step: int) -> Any:
+    return curriculum(0) | {"mask": clips(1 + step, 64)[step, :, :1].numpy() > 0.5, "name": "long" * (1 + step)}
+
+
+def masked(inputs: ov.LossInputs) -> Tensor:
+    error: Tensor = (inputs.video - inputs.hq).square() * inputs.extra["mask"].transpose(1, 2)
+    return len(inputs.extra["name"][0]) * error.mean()
 
 
 # Each row has a function that makes a dataset's only item for a step, and the losses besides the pixel loss.
 # test_habits.py trains with them.
 ITEM_HABITS: dict[str, tuple[Callable[[int], Any], dict[str, Any]]] = {
     "curriculum": (curriculum, {}),
+    "mask_in_the_item": (with_mask, {"masked": masked}),
 }

@@ -14,7 +14,7 @@ import oasis_vsr as ov
 TIMESTEP, SIGMA = 799.0, 0.799  # those of every new model
 # With this epsilon, an update grows with its gradient. With the usual one, it would show little more than the sign.
 LR, EPS, WEIGHT_DECAY = 1e-3, 1e-3, 0.1
-Sample = tuple[Tensor, Tensor]
+Sample = tuple[Tensor, Tensor, Mapping[str, Any]]  # lq, hq and the other values of the item
 
 
 def modules_of(losses: Mapping[str, Any]) -> nn.ModuleDict:
@@ -53,11 +53,11 @@ def train_plainly(start: Path, parts: Mapping[str, Any], batches: list[list[Samp
         with torch.autocast("cpu", enabled=False):  # The run's precision decides.
             return (latent - network.restore(latent)) / SIGMA
 
-    def backward(step: int, lq: Tensor, hq: Tensor, fraction: float) -> None:
+    def backward(step: int, lq: Tensor, hq: Tensor, extra: Mapping[str, Any], fraction: float) -> None:
         lq_latent = adapter.after_projector(network.project(lq), lq)
         latent = adapter.after_step(network.restore(lq_latent), lq_latent)
         video = network.decode(latent, lq)
-        inputs = ov.LossInputs(video, hq, lq, latent, None, lq_latent, [], step, True, velocity)  # type: ignore[arg-type]
+        inputs = ov.LossInputs(video, hq, lq, latent, None, lq_latent, [], step, True, velocity, extra)  # type: ignore[arg-type]
         modules_of(losses).requires_grad_(False)
         values = [summed(getattr(loss, "model_loss", loss)(inputs)) for loss in losses.values()]
         total = F.mse_loss(video, hq) + sum(values)

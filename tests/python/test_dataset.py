@@ -4,6 +4,7 @@ import itertools
 import multiprocessing
 import os
 import random
+import re
 import resource
 import signal
 import socket
@@ -11,6 +12,7 @@ import subprocess
 import sys
 import threading
 import time
+import weakref
 from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
@@ -277,6 +279,102 @@ def test_the_projector_is_fitted_and_the_heads_are_routed_on_the_dataset() -> No
     fits = [read_safetensors(Path(output, "start/projector.safetensors")) for output in ("run", "other")]
     assert not fits[0]["proj.weight"].equal(fits[1]["proj.weight"])
     assert Path("run/routing/videos.txt").read_text() == "item 0 of the dataset\n"
+
+
+def inputs_of(dataset: Any, *overrides: str) -> list[ov.LossInputs]:
+    """Trains with two samples in each micro-batch, and returns what the loss got."""
+    found: list[ov.LossInputs] = []
+
+    def record(inputs: ov.LossInputs) -> Tensor:
+        found.append(inputs)
+        return torch.zeros(())
+
+    train("batch.micro=2", *overrides, dataset=lambda _: dataset, losses=lambda _: {"record": record})
+    return found
+
+
+@pytest.mark.parametrize("workers", [0, 2])
+def test_the_other_values_of_an_item_reach_the_losses(workers: int) -> None:
+    reused = np.zeros((2, 3), np.int16)
+
+    def load(index: int) -> Any:
+        reused[:] = 10 * index + np.arange(3)
+        hq = torch.full_like(HQ, index / 4)
+        return {"gt": hq, "flow": reused[:, ::-1], "weight": torch.tensor(index).double(), "path": Path(str(index))}
+
+    for inputs in inputs_of(Items(load), f"data.workers={workers}"):
+        indices = (2 * inputs.hq[:, 0, 0, 0, 0] + 2).short()
+        assert list(inputs.extra) == ["flow", "weight", "path"]
+        flow = 10 * indices.view(2, 1, 1) + torch.tensor([[2, 1, 0]] * 2).short()
+        torch.testing.assert_close(inputs.extra["flow"], flow)
+        torch.testing.assert_close(inputs.extra["weight"], indices.double())
+        assert inputs.extra["path"] == [Path(str(index)) for index in indices.tolist()]
+        assert inputs.first_frame == [0, 0]
+
+
+def test_each_loss_has_its_own_copy_of_a_mask_and_earlier_masks_are_freed() -> None:
+    def clear(inputs: ov.LossInputs) -> Tensor:
+        assert inputs.extra["mask"].eq(1).all()
+        in_use.append(weakref.ref(inputs.extra["path"][0]))
+        assert len({id(value()) for value in in_use if value() is not None}) == 1
+        return inputs.extra["mask"].zero_().sum()  # type: ignore[no-any-return]
+
+    in_use: list[weakref.ref[Any]] = []
+    items = Items(lambda _: {"gt": HQ, "mask": torch.ones(3), "path": {"a set"}})
+    train(dataset=lambda _: items, losses=lambda _: {"first": clear, "second": clear})
+    assert len(in_use) == 8
+
+
+def test_a_value_that_cannot_be_batched_fails_only_when_it_is_read() -> None:
+    def load(index: int) -> Any:
+        odd = {"ragged": torch.ones(1 + index), "lock": threading.Lock(), "words": np.array(["a"])}
+        return {"gt": HQ, "fine": index, f"only{index}": 1, **odd}
+
+    extra = inputs_of(Items(load, 2), "data.workers=1")[0].extra
+    assert sorted(extra["fine"]) == [0, 1]
+    assert "ragged" in extra
+    for key, message in {
+        "ragged": r"'ragged' cannot be stacked: .*has the shape \[2\] in item 1",
+        "lock": "'lock' cannot leave its worker.*data.workers=0",
+        "words": "'words' cannot become a tensor",
+        "only0": "item 1 of the dataset: 'only0' is missing",
+    }.items():
+        with pytest.raises(ValueError, match=message):
+            extra[key]
+    with pytest.raises(KeyError, match=r"has \['fine', .* but not 'mask'"):
+        extra["mask"]
+
+
+def test_without_a_loss_the_other_values_are_not_copied() -> None:
+    class Watched:
+        def __reduce__(self) -> Any:
+            Path("copied").touch()
+            return int, ()
+
+    items = [{"gt": HQ, "other": Watched()}]
+    train("output=without", "data.workers=1", dataset=lambda _: items)
+    assert not Path("copied").exists()
+    inputs_of(items, "data.workers=1")
+    assert Path("copied").exists()
+
+
+def test_first_frame_is_where_the_decoded_window_begins() -> None:
+    found = inputs_of([{"gt": HQ, "lq": LQ, "all": HQ}], "start=oasis-mini", "train.decoded_frames=2")
+    assert len({first for inputs in found for first in inputs.first_frame}) > 1
+    for inputs in found:
+        window = [clip[first : first + 2] for clip, first in zip(inputs.extra["all"], inputs.first_frame, strict=True)]
+        torch.testing.assert_close(ov.images(inputs.hq), torch.cat(window))
+
+
+@pytest.mark.parametrize(
+    ("others", "workers", "count"),
+    [({"lr": LQ}, 0, 1), ({"lr": LQ.numpy()}, 2, 1), ({"lr": LQ, "lq": LQ}, 0, 0), ({"uv": LQ[:, :2], "hr": HQ}, 0, 0)],
+)
+def test_an_lq_clip_under_another_key_is_reported_once(
+    others: dict[str, Any], workers: int, count: int, capfd: pytest.CaptureFixture[str]
+) -> None:
+    train(f"data.workers={workers}", dataset=lambda _: [{"gt": HQ, "path": "a.png", **others}])
+    assert re.findall("If its clip (.*) is meant", capfd.readouterr().err) == ["'lr'"] * count
 
 
 def test_the_dataset_and_the_losses_share_the_settings() -> None:

@@ -68,7 +68,7 @@ def setup(training_folder: Path, tmp_path_factory: pytest.TempPathFactory) -> It
     batches: list[list[Sample]] = [[] for _ in range(STEPS)]
 
     def record(inputs: ov.LossInputs) -> Tensor:
-        batches[inputs.step].append((inputs.lq, inputs.hq))
+        batches[inputs.step].append((inputs.lq, inputs.hq, {}))
         return torch.zeros(())
 
     ov.train(folder / "config.yaml", [f"output={folder}/run"], "cpu", lambda _: {"record": record})
@@ -105,7 +105,7 @@ def batches_of(setup: Setup, habit: str) -> list[list[Sample]]:
     if habit not in ITEM_HABITS:
         return setup.batches
     batches = [torch.utils.data.default_collate([ITEM_HABITS[habit][0](step)]) for step in range(STEPS)]
-    return [2 * [(2 * lq.transpose(1, 2) - 1, 2 * hq.transpose(1, 2) - 1)] for lq, hq in batches]
+    return [2 * [(2 * x["lq"].transpose(1, 2) - 1, 2 * x["gt"].transpose(1, 2) - 1, x)] for x in batches]
 
 
 def train_rank(config: Path, output: Path, habit: str, environment: dict[str, str]) -> None:

@@ -49,6 +49,10 @@ struct LossInputs {
   /// `optimizer.critic_updates`). The model's outputs may then have no gradients, and a term may
   /// omit the loss values that train the model.
   bool updates_model = true;
+  /// For each sample, the frame at which `video`, `hq` and `lq` begin. It is 0 unless
+  /// `train.decoded_frames` picks a window.
+  std::vector<std::int64_t> first_frame = {};
+  std::vector<std::uint64_t> uids = {};  ///< each sample's `TrainingSample::uid`
 };
 
 /// One summand of the loss.

@@ -75,6 +75,9 @@ StepPrediction framewise_pass(TrainableOasis& model, const MicroBatch& batch, Pa
   const auto chosen = [&](const at::Tensor& video) {
     return choose_frames(video, frames, batch.model_draws);
   };
+  for (const PhiloxCounter& draw : batch.model_draws) {
+    pass.first_frame.push_back(first_chosen_frame(batch.hq.size(2), frames, draw));
+  }
   pass.lq = chosen(batch.lq);
   pass.targets = {{chosen(batch.hq)}};
   if (!with.video) return pass;

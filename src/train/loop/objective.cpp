@@ -50,6 +50,7 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
     }
     lq.push_back(upload(is_drawn_clean(config, sample.uid) ? clean_lq(sample) : sample.lq));
     hq.push_back(upload(sample.hq));
+    batch.uids.push_back(sample.uid);
     batch.lpips_draws.push_back(draw(config, sample.uid, kLpipsDraws));
     batch.model_draws.push_back(draw(config, sample.uid, kModelDraws));
     const PhiloxCounter shift = draw(config, sample.uid, kShiftDraws);

@@ -25,6 +25,7 @@ struct MicroBatch {
   std::vector<double> condition_draws = {};  ///< a uniform number in [0, 1) for each sample
   std::uint64_t seed =
       0;  ///< for the default generator, so that a resumed run draws the same noise
+  std::vector<std::uint64_t> uids = {};  ///< see `LossInputs`
 };
 
 /// Frames with which all losses compare the model's output.
@@ -40,6 +41,7 @@ struct StepPrediction : TrainableModel::Prediction {
   std::vector<LossTarget> targets;  ///< for the same frames; at least one
   LossTerms terms = {};             ///< further losses, which run the model again
   at::Tensor lq_latent = {};        ///< z_L, if the model is OASIS
+  std::vector<std::int64_t> first_frame = {};  ///< see `LossInputs`; empty stands for zeros
 };
 
 using ForwardPass = std::function<StepPrediction(const MicroBatch&)>;
