@@ -10,7 +10,7 @@ from torch import Tensor, nn
 
 from ._adapter_settings import AdapterSettings
 from ._library import callback
-from ._losses import seed_generators
+from ._random import seed_generators
 from ._training import is_training
 
 

@@ -1,17 +1,15 @@
 """Metrics that are written in Python."""
 
-import contextlib
 import functools
-import random
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
 import torch
 from torch import Tensor, nn
 
 from ._library import callback
-from ._losses import seed_generators
+from ._random import own_random_numbers
 from .metrics import _loaded
 
 # What the user has registered, and the functions that were built from it, by name in lower case.
@@ -42,24 +40,13 @@ def register_metric(
     _loaded.cache_clear()
 
 
-@contextlib.contextmanager
-def _own_random_numbers() -> Iterator[None]:
-    """Seeds `random` and NumPy, and restores them afterwards, as the evaluator does with torch's generators."""
-    with contextlib.ExitStack() as restore:
-        restore.callback(random.setstate, random.getstate())
-        if numpy := sys.modules.get("numpy"):
-            restore.callback(numpy.random.set_state, numpy.random.get_state())
-        seed_generators()
-        yield
-
-
 @callback("build_metric(str name, Device device) -> ()")
 def _build_metric(name: str, device: torch.device) -> None:
     # This initialises CUDA for Python, which applies any earlier torch.manual_seed, and must not do so for a frame.
     torch.empty(0, device=device)
     metric = _DEFINITIONS[name.lower()]
     kind = metric.func if isinstance(metric, functools.partial) else metric
-    with _own_random_numbers():
+    with own_random_numbers():
         if isinstance(kind, type) and issubclass(kind, nn.Module):
             metric = metric()
         elif isinstance(kind, type):
@@ -74,7 +61,7 @@ def _build_metric(name: str, device: torch.device) -> None:
 def _compute_metric(name: str, output: Tensor, reference: Tensor | None) -> Tensor:
     frames = [output] if reference is None else [output, reference]
     metric = _FUNCTIONS[name.lower()]
-    with _own_random_numbers():
+    with own_random_numbers():
         value = metric(*frames)
     if (torchmetrics := sys.modules.get("torchmetrics")) and isinstance(metric, torchmetrics.Metric):
         metric.reset()  # Some of its metrics would keep every frame.

@@ -23,9 +23,8 @@ from torch import Tensor
 from torch.utils.data import IterableDataset, default_convert
 from torch.utils.data._utils import worker as torch_worker
 
-from ._custom_metrics import _own_random_numbers
 from ._extra import Values, key_of_lq_clip, other_values, pickled, unpickled
-from ._losses import seed_generators
+from ._random import own_random_numbers, seed_generators
 
 _LIBC = ctypes.CDLL(None)  # conda's Python has no os.memfd_create
 _MFD_CLOEXEC = _PR_SET_PDEATHSIG = 1
@@ -105,7 +104,7 @@ def _read(dataset: Dataset, request: Request) -> Item:
 
 def _read_here(dataset: Dataset, request: Request) -> Item:
     """Reads an item in the trainer's process, as a worker would, and leaves the global generators unchanged."""
-    with torch.random.fork_rng(devices=[]), _own_random_numbers(), torch.enable_grad():
+    with torch.random.fork_rng(devices=[]), own_random_numbers(), torch.enable_grad():
         try:
             item = _read(dataset, request)
         except Exception as error:

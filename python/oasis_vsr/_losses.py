@@ -2,8 +2,6 @@
 
 import abc
 import dataclasses
-import random
-import sys
 import warnings
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
@@ -12,6 +10,7 @@ import torch
 from torch import Tensor, nn
 
 from ._library import check_tensors
+from ._random import seed_generators
 
 
 @dataclasses.dataclass(frozen=True)
@@ -89,16 +88,6 @@ class Term(NamedTuple):
     function: Loss
     trains_critic: bool = False
     skips_critic_steps: bool = False
-
-
-def seed_generators(stream: int = 0) -> None:
-    """Seeds `random` and NumPy from the seed that the trainer has just given to torch.
-
-    Each `stream` gets other numbers from the same seed.
-    """
-    random.seed(torch.initial_seed() + (stream << 64))
-    if numpy := sys.modules.get("numpy"):  # torch imports it if it is installed
-        numpy.random.seed(random.getrandbits(32))
 
 
 def _call(term: Term, inputs: LossInputs) -> tuple[Tensor, dict[str, Tensor]]:

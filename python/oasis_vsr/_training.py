@@ -17,9 +17,10 @@ from torch import Tensor
 from ._dataset import Dataset, DatasetReader, Request, seed_cpu_generators
 from ._extra import Extra, Pending
 from ._library import StrPath, callback
-from ._losses import Loss, Losses, LossInputs, seed_generators
+from ._losses import Loss, Losses, LossInputs
 from ._overrides import Overrides, assignments
 from ._program import exit_with
+from ._random import seed_generators
 from ._settings import Settings
 
 
