@@ -8,8 +8,8 @@ namespace {
 
 constexpr std::int64_t kTokenSide = 4;  // the width and height of a DiT token, in LQ pixels
 
-/// Crops each sample to `kTokenSide` fewer pixels in height and width, at a random offset other
-/// than (0, 0).
+}  // namespace
+
 at::Tensor shifted_crop(const at::Tensor& video, const std::vector<PhiloxCounter>& draws) {
   std::vector<at::Tensor> samples = video.unbind();
   for (std::size_t i = 0; i < samples.size(); ++i) {
@@ -20,8 +20,6 @@ at::Tensor shifted_crop(const at::Tensor& video, const std::vector<PhiloxCounter
   }
   return at::stack(samples);
 }
-
-}  // namespace
 
 std::int64_t first_chosen_frame(std::int64_t frames, std::int64_t count,
                                 const PhiloxCounter& draw) {

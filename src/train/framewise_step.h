@@ -21,6 +21,10 @@ at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
 /// Returns the frame at which `choose_frames` begins in a sample of `frames` frames.
 std::int64_t first_chosen_frame(std::int64_t frames, std::int64_t count, const PhiloxCounter& draw);
 
+/// Crops each sample to one DiT token (four pixels) less in height and width, at a random offset
+/// other than (0, 0).
+at::Tensor shifted_crop(const at::Tensor& video, const std::vector<PhiloxCounter>& draws);
+
 /// Maps LQ frames `[B, 3, 4n+1, h, w]` to restored frames of the same shape.
 using FrameRestorer = std::function<at::Tensor(const at::Tensor&)>;
 

@@ -68,9 +68,19 @@ at::Tensor draw_condition(const MicroBatch& batch, double dropout) {
   return at::tensor(condition).to(batch.lq.device(), /*non_blocking=*/true);
 }
 
-/// The variant of `paper_pass` for `train.decoded_frames` and `loss.equivariance`.
+/// The variant of `paper_pass` for `train.decoded_frames` and `loss.equivariance`. The
+/// latter runs the model on a crop too. With `crop_first`, that precedes the main pass, so the
+/// features that an adapter keeps for a user's losses are those of the main pass.
 StepPrediction framewise_pass(TrainableOasis& model, const MicroBatch& batch, PassResults with,
-                              std::int64_t frames, double equivariance) {
+                              std::int64_t frames, double equivariance, bool crop_first) {
+  const model::FramewiseDecoder& decoder = model.framewise_decoder();
+  FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
+    return decoder.to_frames(model.restore(crop));
+  };
+  if (crop_first && equivariance > 0 && batch.updates_model) {
+    const at::Tensor of_crop = restore(shifted_crop(batch.lq, batch.model_draws));
+    restore = [of_crop](const at::Tensor& /*crop*/) { return of_crop; };
+  }
   StepPrediction pass = paper_pass(model, batch, {false, with.target_latent});
   const auto chosen = [&](const at::Tensor& video) {
     return choose_frames(video, frames, batch.model_draws);
@@ -81,13 +91,9 @@ StepPrediction framewise_pass(TrainableOasis& model, const MicroBatch& batch, Pa
   pass.lq = chosen(batch.lq);
   pass.targets = {{chosen(batch.hq)}};
   if (!with.video) return pass;
-  const model::FramewiseDecoder& decoder = model.framewise_decoder();
   const at::Tensor restored = decoder.to_frames(pass.output.latent);
   pass.output.video = decoder.upscale_frames(chosen(restored));
   if (equivariance == 0) return pass;
-  const FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
-    return decoder.to_frames(model.restore(crop));
-  };
   pass.terms = {make_loss_term("equivariance", equivariance, [=](const LossInputs&) {
     return equivariance_loss(restore, batch.lq, restored, batch.model_draws);
   })};
@@ -139,8 +145,9 @@ ModelInTraining OasisRun::make_model(const TrainConfig& config, c10::Device devi
   const auto pass = [&](PassResults with) -> ForwardPass {
     return [this, &model, &config, with, is_framewise](const MicroBatch& batch) {
       if (is_framewise) {
-        return framewise_pass(model, batch, with, settings.decoded_frames,
-                              config.loss.equivariance);
+        const bool crop_first = config.supplied.losses && !config.adapter.empty();
+        return framewise_pass(model, batch, with, settings.decoded_frames, config.loss.equivariance,
+                              crop_first);
       }
       return paper_pass(model, batch, with, draw_condition(batch, settings.condition_dropout));
     };
