@@ -15,6 +15,7 @@
 #include "callbacks.h"
 #include "config/settings_section.h"
 #include "oasis/core/error.h"
+#include "python_adapter.h"
 #include "python_dataset.h"
 #include "train/module_term.h"
 
@@ -29,6 +30,12 @@ at::Tensor run_velocity(const at::Tensor& latent, const at::Tensor& timesteps) {
   TORCH_CHECK(current_velocity, "velocity cannot be called after its training run has ended");
   const CallScope scope;
   return current_velocity(latent, timesteps);
+}
+
+/// Returns the tensor by which Python finds the adapter's instance, or None.
+c10::IValue handle_of(const model::Adapter* adapter) {
+  if (adapter == nullptr) return {};
+  return dynamic_cast<const PythonAdapter&>(*adapter).handle();
 }
 
 /// Returns `settings` as JSON. It is then up to Python to notice the unread keys.
@@ -55,8 +62,9 @@ class PythonTerm final : public train::ModuleTerm {
     // An undefined tensor arrives as None.
     const std::vector tensors{in.video, in.hq, in.lq, in.latent, in.target_latent, in.lq_latent};
     const std::vector<std::int64_t> uids(in.uids.begin(), in.uids.end());
-    const auto result = call_python(
-        "compute_loss", {index_, tensors, shifts, in.step, in.updates_model, in.first_frame, uids});
+    const auto result =
+        call_python("compute_loss", {index_, tensors, shifts, in.step, in.updates_model,
+                                     in.first_frame, uids, handle_of(in.adapter)});
     if (result[0].isNone()) return {};
     std::vector<train::LossValue> values;
     // The parts of a loss are only logged, so it is enough that their sum has a gradient.
@@ -95,7 +103,12 @@ class PythonTerm final : public train::ModuleTerm {
 void call_on_step(train::StepInfo& info) {
   c10::Dict<std::string, double> values;
   for (const auto& [name, value] : info.values) values.insert(name, value);
-  info.stop = call_python("on_step", {info.step, info.rank, values})[0].toBool();
+  const auto result =
+      call_python("on_step", {info.step, info.rank, values, handle_of(info.adapter)});
+  info.stop = result[0].toBool();
+  for (const auto& entry : result[1].toGenericDict()) {
+    info.to_log[entry.key().toStringRef()] = entry.value().toDouble();
+  }
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
 """Adapters, the layers that a user adds to an OASIS model, written in Python."""
 
+import contextlib
 import random
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import torch
@@ -11,7 +12,7 @@ from torch import Tensor, nn
 from ._adapter_settings import AdapterSettings
 from ._library import callback
 from ._random import seed_generators
-from ._training import is_training
+from ._run_lock import is_training
 
 
 class DitSizes(NamedTuple):
@@ -141,23 +142,29 @@ class Instance:
         self.module.train(False)
         self._awaits_eval = False
 
+    @contextlib.contextmanager
+    def in_use(self) -> Iterator[None]:
+        """Surrounds a hook, or a loss that may call the adapter's layers, with the mode that `set_mode` asked for."""
+        if self._awaits_eval and is_training():
+            self.module.train(False)
+            yield
+            self._enter_training()
+        else:
+            if self._awaits_eval:
+                self.enter_eval()
+            yield
+        if not torch.is_inference_mode_enabled():  # Upscaling saves nothing.
+            self.follow_buffers()
+
     def run(self, hook: str, *arguments: object) -> Tensor:
         """Calls one of the hooks."""
         if self._is_trained and self._seed != torch.initial_seed():  # The trainer seeds each micro-batch.
             self._seed = torch.initial_seed()
             seed_generators(stream=1)
-        if self._awaits_eval and is_training():
-            self.module.train(False)
-            result = getattr(self.module, hook)(*arguments)
-            self._enter_training()
-        else:
-            if self._awaits_eval:
-                self.enter_eval()
+        with self.in_use():
             result = getattr(self.module, hook)(*arguments)
         if not isinstance(result, Tensor):
             raise TypeError(f"{hook} of adapter '{self.name}' must return a tensor, not {type(result).__name__}")
-        if not torch.is_inference_mode_enabled():  # Upscaling saves nothing.
-            self.follow_buffers()
         return result
 
 

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor, nn
 
+from ._adapter import Adapter
 from ._library import check_tensors
 from ._random import seed_generators
 
@@ -36,6 +37,9 @@ class LossInputs:
             come as lists. They keep the item's layout, range, dtype and frames.
         first_frame: For each sample, the item's frame at which `video`, `hq` and `lq` begin. It is 0 unless
             `train.decoded_frames` picks a window.
+        adapter: The instance of your `Adapter` that is being trained, or None. A loss can read the features that its
+            hooks kept in this pass, and call its layers, with gradients. `velocity` runs `after_block` again, so read
+            such features before any loss calls it.
     """
 
     video: Tensor
@@ -50,6 +54,7 @@ class LossInputs:
     velocity: Callable[[Tensor, Tensor], Tensor]
     extra: Mapping[str, Any] = dataclasses.field(default_factory=dict)
     first_frame: list[int] = dataclasses.field(default_factory=list)
+    adapter: Adapter | None = None
 
 
 LossValue = Tensor | Mapping[str, Tensor]
@@ -70,7 +75,10 @@ class Critic(nn.Module, abc.ABC):
 
     @abc.abstractmethod
     def critic_loss(self, inputs: LossInputs) -> LossValue:
-        """The loss that trains this module. It gets detached inputs, after the model's backward pass."""
+        """The loss that trains this module. It gets detached inputs, after the model's backward pass.
+
+        Detach whatever you take from `inputs.adapter`, since its features and layers belong to the model.
+        """
 
 
 def images(clip: Tensor) -> Tensor:

@@ -9,11 +9,12 @@ import threading
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, NamedTuple, NoReturn
+from typing import Any, NamedTuple, NoReturn, SupportsFloat
 
 import torch
 from torch import Tensor
 
+from ._adapter import Adapter, Instance
 from ._dataset import Dataset, DatasetReader, Request, seed_cpu_generators
 from ._extra import Extra, Pending
 from ._library import StrPath, callback
@@ -21,6 +22,7 @@ from ._losses import Loss, Losses, LossInputs
 from ._overrides import Overrides, assignments
 from ._program import exit_with
 from ._random import seed_generators
+from ._run_lock import RUNNING
 from ._settings import Settings
 
 
@@ -37,12 +39,28 @@ class StepInfo:
             `on_step` is called when the run is resumed.
         stop: Set it to True, on any rank, to end the run after this step. The run then validates, saves a checkpoint
             and writes the model. If it is resumed later, it continues to `train.steps`.
+        adapter: The instance of your `Adapter` that is being trained, or None. Changes to its parameters and buffers
+            are kept and saved; make the same ones on every rank.
     """
 
     step: int
     rank: int
     values: dict[str, float]
     stop: bool = False
+    adapter: Adapter | None = None
+    _to_log: dict[str, float] = dataclasses.field(default_factory=dict, init=False, repr=False)
+
+    def log(self, name: str, value: SupportsFloat) -> None:
+        """Adds a number or a tensor of one element to this step's `log.csv` and TensorBoard, if this is rank 0.
+
+        The run fails if `name` is one of the trainer's own, such as "loss/NAME", or has a comma, quote or line break.
+        """
+        if not isinstance(name, str):
+            raise TypeError(f"info.log takes a name and then a value, but the name is {type(name).__name__}")
+        try:
+            self._to_log[name] = float(value)
+        except (TypeError, ValueError, RuntimeError) as error:
+            raise TypeError(f"info.log('{name}') needs one number, such as a tensor's mean(): {error}") from None
 
 
 class TrainingResult(NamedTuple):
@@ -72,12 +90,6 @@ class _Run:
 
 
 _RUN = _Run()
-_RUNNING = threading.Lock()
-
-
-def is_training() -> bool:
-    """Whether a training run is under way in this process."""
-    return _RUNNING.locked()
 
 
 def read_script() -> bytes:
@@ -108,7 +120,7 @@ def _running(
     for name, function in {"losses": losses, "dataset": dataset, "on_step": on_step}.items():
         if function is not None and not callable(function):
             raise TypeError(f"{name} must be a function, not {type(function).__name__}")
-    if not _RUNNING.acquire(blocking=False):
+    if not RUNNING.acquire(blocking=False):
         raise RuntimeError("this process is already training: start other runs in processes of their own")
     os.environ["OASIS_LAUNCHER_PYTHON"] = sys.executable  # for the iqa: metrics of `evaluation`
     vars(_RUN).update(make_losses=losses, make_dataset=dataset, on_step=on_step)
@@ -120,7 +132,7 @@ def _running(
         if hasattr(_RUN, "losses"):
             _RUN.losses.resume_critics()
         vars(_RUN).clear()  # frees the losses' networks
-        _RUNNING.release()
+        RUNNING.release()
 
 
 @callback("open_dataset(str settings, int seed, int workers, int scale) -> int")
@@ -162,7 +174,7 @@ def _loss_tensors(term: int, kind: str) -> dict[str, Tensor]:
 
 @callback(
     "compute_loss(int term, Tensor[] tensors, int[] shifts, int step, bool updates_model, int[] first_frame, "
-    "int[] uids) -> (Tensor?, Dict(str, Tensor))"
+    "int[] uids, Tensor? adapter) -> (Tensor?, Dict(str, Tensor))"
 )
 def _compute_loss(
     term: int,
@@ -172,6 +184,7 @@ def _compute_loss(
     updates_model: bool,
     first_frame: list[int],
     uids: list[int],
+    adapter: Tensor | None,
 ) -> tuple[Tensor | None, dict[str, Tensor]]:
     video, hq, lq, latent, target_latent, lq_latent = tensors
     pairs = list(zip(shifts[::2], shifts[1::2], strict=True))
@@ -180,7 +193,11 @@ def _compute_loss(
     inputs = LossInputs(
         video, hq, lq, latent, target_latent, lq_latent, pairs, step, updates_model, velocity, extra, first_frame
     )
-    return _RUN.losses.compute(_RUN.losses.terms[term], inputs)
+    if adapter is None:
+        return _RUN.losses.compute(_RUN.losses.terms[term], inputs)
+    instance = Instance.of(adapter)
+    with instance.in_use():
+        return _RUN.losses.compute(_RUN.losses.terms[term], dataclasses.replace(inputs, adapter=instance.module))
 
 
 @callback("unread_settings() -> str")
@@ -188,14 +205,30 @@ def _unread_settings() -> str:
     return next(_RUN.settings.unread(), "")
 
 
-@callback("on_step(int step, int rank, Dict(str, float) values) -> bool")
-def _on_step(step: int, rank: int, values: dict[str, float]) -> bool:
-    info = StepInfo(step, rank, values)
+def _refuse_unfreezing(instance: Instance) -> None:
+    """The optimizer lacks the parameters that the adapter's constructor froze."""
+    frozen = set(instance.frozen)
+    for name, parameter in instance.module.named_parameters():
+        if parameter.requires_grad and parameter in frozen:
+            raise ValueError(
+                f"parameter '{name}' of adapter '{instance.name}' was frozen by its constructor, so unfreezing it does "
+                "not train it. To train it from a later step, leave it unfrozen, and list it in optimizer.groups with "
+                "from_step"
+            )
+
+
+@callback("on_step(int step, int rank, Dict(str, float) values, Tensor? adapter) -> (bool, Dict(str, float))")
+def _on_step(step: int, rank: int, values: dict[str, float], adapter: Tensor | None) -> tuple[bool, dict[str, float]]:
+    instance = None if adapter is None else Instance.of(adapter)
+    info = StepInfo(step, rank, values, adapter=instance.module if instance else None)
     losses = getattr(_RUN, "losses", None) or Losses({})
     losses.warn_of_unfreezing()
     _RUN.on_step(info)
     losses.refuse_unfreezing()
-    return bool(info.stop)
+    if instance:
+        _refuse_unfreezing(instance)
+        instance.follow_buffers()
+    return bool(info.stop), info._to_log
 
 
 @contextlib.contextmanager

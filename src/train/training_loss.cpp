@@ -340,7 +340,8 @@ at::Tensor TrainingLoss::sum_over_targets(const ValuesOf& values_of, const StepP
                             .velocity = velocity_,
                             .updates_model = batch.updates_model,
                             .first_frame = first_frame,
-                            .uids = batch.uids};
+                            .uids = batch.uids,
+                            .adapter = adapter_};
     at::Tensor sum = zero;
     for (const LossValue& part : values_of(inputs)) {
       const std::string name = target.prefix + part.name;

@@ -46,6 +46,8 @@ class TrainingLoss {
 
   /// Sets `LossInputs::velocity`.
   void set_velocity(Velocity velocity) { velocity_ = std::move(velocity); }
+  /// Sets `LossInputs::adapter`.
+  void set_adapter(model::Adapter* adapter) { adapter_ = adapter; }
 
   /// What learns with the model, by the same scalar and apart from it, such as the discriminator.
   AdamW::Parameters trained() const;
@@ -84,6 +86,7 @@ class TrainingLoss {
   mutable std::set<std::string> custom_names_;
   bool recompute_ = false;
   Velocity velocity_;
+  model::Adapter* adapter_ = nullptr;
 };
 
 }  // namespace oasis::train

@@ -1,9 +1,11 @@
-"""Ordinary PyTorch habits in adapters. test_habits.py trains with each row of `ADAPTER_HABITS`."""
+"""Ordinary PyTorch habits in adapters. test_habits.py trains with each row of the tables at the end."""
 
+import copy
 from collections.abc import Callable
 from typing import Any
 
 import torch
+import torch.nn.functional as F
 from torch import Tensor, nn
 from torch.nn.utils.parametrizations import spectral_norm, weight_norm
 from torch.utils.checkpoint import checkpoint
@@ -122,6 +124,53 @@ def with_tied_unused_and_checkpointed_layers() -> ov.Adapter:
     return adapter
 
 
+class KeepingFeatures(Branch):
+    """Keeps features for the losses. Only they call its `head`, and `teacher`, a moving average of its layers."""
+
+    strength: Tensor
+
+    def __init__(self) -> None:
+        super().__init__(conv())
+        self.head = nn.Sequential(conv(), nn.BatchNorm3d(4), AssignedBuffer())
+        self.teacher = copy.deepcopy(self.layers).requires_grad_(False)
+        self.register_buffer("strength", torch.ones(()))
+
+    def forward(self, x: Tensor) -> Any:
+        self.input, self.features = x, self.layers(x)
+        return self.strength * self.features
+
+
+def aligned(inputs: ov.LossInputs) -> Tensor:
+    adapter = inputs.adapter
+    assert isinstance(adapter, KeepingFeatures)
+    return F.mse_loss(adapter.head(adapter.features), adapter.teacher(adapter.input.detach()))
+
+
+class OnFeatures(ov.Critic):
+    def __init__(self) -> None:
+        super().__init__()
+        self.judge = conv()
+
+    def model_loss(self, inputs: ov.LossInputs) -> Tensor:
+        assert isinstance(inputs.adapter, KeepingFeatures)
+        return F.softplus(-self.judge(inputs.adapter.features)).mean()
+
+    def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+        assert isinstance(inputs.adapter, KeepingFeatures)
+        return F.softplus(self.judge(inputs.adapter.features.detach())).mean()
+
+
+def anneal(info: ov.StepInfo) -> None:
+    """Changes a buffer, a frozen parameter and a trained one, and logs a value that differs between ranks."""
+    adapter = info.adapter
+    assert isinstance(adapter, KeepingFeatures)
+    adapter.strength = adapter.strength / 2
+    for average, parameter in zip(adapter.teacher.parameters(), adapter.layers.parameters(), strict=True):
+        average.lerp_(parameter, 0.5)
+    adapter.gate.mul_(0.9)
+    info.log("strength", adapter.strength + info.rank)
+
+
 # A row takes several seconds, so habits that cannot hide each other share one.
 ADAPTER_HABITS: dict[str, Callable[[], ov.Adapter]] = {
     "adapter_with_state": with_state,
@@ -129,4 +178,14 @@ ADAPTER_HABITS: dict[str, Callable[[], ov.Adapter]] = {
     "adapter_that_repeats_a_checkpoint": RepeatedCheckpoint,
     "adapter_with_tied_unused_and_checkpointed_layers": with_tied_unused_and_checkpointed_layers,
     "adapter_with_autocast_and_work_in_place": lambda: AutocastAndInPlace(Clipped(4, 4, 1)),
+}
+
+# Each row makes an "adapter", an "on_step" and the losses besides the pixel loss.
+METHOD_HABITS: dict[str, Callable[[], dict[str, Any]]] = {
+    "losses_and_on_step_that_use_the_adapter": lambda: {
+        "adapter": KeepingFeatures(),
+        "on_step": anneal,
+        "aligned": aligned,
+        "gan": OnFeatures(),
+    },
 }

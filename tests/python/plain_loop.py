@@ -28,7 +28,7 @@ def summed(value: Any) -> Any:
 def train_plainly(start: Path, parts: Mapping[str, Any], batches: list[list[Sample]], ranks: int) -> dict[str, Tensor]:
     """Trains the projector, the DiT, the critics and the adapter, and returns all tensors.
 
-    `parts` has the losses besides the pixel loss, and may have an "adapter" without `after_block`.
+    `parts` has the losses besides the pixel loss, and may have an "adapter" without `after_block`, and an "on_step".
 
     With two `ranks`, each sample of a batch belongs to one of them. As with DistributedDataParallel, both then start
     from the same buffers, and only the changes of rank 0 last.
@@ -36,6 +36,7 @@ def train_plainly(start: Path, parts: Mapping[str, Any], batches: list[list[Samp
     network, modules = ov.load(start), modules_of(parts)
     losses = dict(parts)
     adapter = losses.pop("adapter", ov.Adapter())
+    on_step = losses.pop("on_step", lambda _: None)
     if type(adapter).train is not nn.Module.train:  # Other adapters keep the modes that their constructor set.
         adapter.train()
     network.decoder.requires_grad_(False)
@@ -58,6 +59,7 @@ def train_plainly(start: Path, parts: Mapping[str, Any], batches: list[list[Samp
         latent = adapter.after_step(network.restore(lq_latent), lq_latent)
         video = network.decode(latent, lq)
         inputs = ov.LossInputs(video, hq, lq, latent, None, lq_latent, [], step, True, velocity, extra)  # type: ignore[arg-type]
+        inputs = dataclasses.replace(inputs, adapter=adapter)
         modules_of(losses).requires_grad_(False)
         values = [summed(getattr(loss, "model_loss", loss)(inputs)) for loss in losses.values()]
         total = F.mse_loss(video, hq) + sum(values)
@@ -83,4 +85,6 @@ def train_plainly(start: Path, parts: Mapping[str, Any], batches: list[list[Samp
             swap_buffers(of_rank_0)
         optimizer.step()
         optimizer.zero_grad()
+        with torch.no_grad():
+            on_step(ov.StepInfo(step + 1, 0, {}, adapter=adapter))
     return network.state_dict() | modules.state_dict()

@@ -58,6 +58,101 @@ def test_a_run_with_lora_an_ema_and_scores_resumes_exactly() -> None:
     assert sorted(logged("evaluation/set/psnr_rgb"))[-3:] == [1, 2, 3]
 
 
+class Keeping(Probe):
+    """Keeps the tokens of the last block, and the restored latent."""
+
+    def after_block(self, tokens: Tensor, block: int, grid: ov.TokenGrid) -> Tensor:
+        self.tokens = super().after_block(tokens, block, grid)
+        return self.tokens
+
+    def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+        self.latent = super().after_step(z_h, z_l)
+        return self.latent
+
+
+def kept(holder: ov.LossInputs | ov.StepInfo) -> Keeping:
+    assert isinstance(holder.adapter, Keeping)
+    return holder.adapter
+
+
+def test_without_an_adapter_losses_and_on_step_get_none() -> None:
+    seen: list[ov.Adapter | None] = []
+
+    def note(holder: ov.LossInputs | ov.StepInfo) -> Tensor:
+        seen.append(holder.adapter)
+        return torch.zeros(())
+
+    train("train.steps=1", losses=lambda _: {"note": note}, on_step=note)
+    assert seen == [None, None, None]
+
+
+def test_a_loss_on_a_block_s_features_trains_the_dit_with_and_without_recomputation() -> None:
+    ov.register_adapter("probe", Keeping)
+    for recompute in ("off", "all"):
+        settings = SELECT, "loss.pixel=off", "train.parts=dit", f"train.recompute={recompute}", f"output={recompute}"
+        train(*settings, losses=lambda _: {"features": lambda inputs: kept(inputs).tokens.square().mean()})
+    for name in ("loss", "grad_norm/dit", "grad_norm/adapter"):
+        assert logged(name, "off")[1] > 0
+        assert logged(name, "all") == pytest.approx(logged(name, "off"), rel=1e-5), name
+
+
+def test_with_equivariance_all_losses_get_the_features_of_the_main_pass() -> None:
+    seen: list[bool] = []
+
+    class Comparing(ov.Critic):
+        def __init__(self) -> None:
+            super().__init__()
+            self.scale = nn.Parameter(torch.ones(()))
+
+        def model_loss(self, inputs: ov.LossInputs) -> Tensor:
+            seen.append(kept(inputs).latent.equal(inputs.latent))
+            return self.scale * kept(inputs).latent.square().mean()
+
+        def critic_loss(self, inputs: ov.LossInputs) -> Tensor:
+            seen.append(kept(inputs).latent.equal(inputs.latent))
+            return self.scale * kept(inputs).latent.detach().square().mean()
+
+    class Steady(Keeping):
+        """Draws no noise, and has no running state, so the order of the passes has no effect on it."""
+
+        def train(self, mode: bool = True) -> Any:
+            return super().train(False)
+
+    ov.register_adapter("probe", Steady)
+    settings = SELECT, "start=oasis-mini", "loss.equivariance=1", "train.steps=1"
+    train(*settings, losses=lambda _: {"gan": Comparing()})
+    assert seen == 4 * [True]
+    train(*settings, "output=alone")
+    train(*settings, "output=idle", losses=lambda _: {"idle": lambda _: torch.zeros(())})
+    for name in ("loss/equivariance", "grad_norm"):
+        assert logged(name, "idle") == pytest.approx(logged(name, "alone"), rel=1e-5), name
+
+
+def test_a_loss_finds_a_frozen_adapter_in_evaluation_mode() -> None:
+    modes: set[bool] = set()
+
+    def note(inputs: ov.LossInputs) -> Tensor:
+        modes.add(kept(inputs).norm.training)
+        return torch.zeros(())
+
+    ov.register_adapter("probe", Keeping)
+    start = train(SELECT, "train.steps=1", "output=first").model
+    train(f"start={start}", "train.parts=decoder", losses=lambda _: {"note": note})
+    assert modes == {False}
+
+
+def test_a_checkpoint_that_precedes_on_step_gets_its_change_of_a_frozen_parameter() -> None:
+    ov.register_adapter("probe", Keeping)
+    train(SELECT, write_test_set(), "train.steps=1", on_step=lambda info: kept(info).offset.fill_(0.25))
+    assert ov.load("run/checkpoints/step-00000001").adapter.offset == 0.25
+
+
+def test_on_step_cannot_unfreeze_what_the_constructor_froze() -> None:
+    ov.register_adapter("probe", Keeping)
+    with pytest.raises(ValueError, match=r"'offset' of adapter 'probe' was frozen .* optimizer\.groups with from_step"):
+        train(SELECT, on_step=lambda info: kept(info).requires_grad_(True))
+
+
 def test_the_model_stores_the_settings_that_were_read_and_a_later_stage_inherits_them() -> None:
     seen: list[list[Any]] = []
 

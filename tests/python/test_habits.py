@@ -17,9 +17,10 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
-from adapter_habits import ADAPTER_HABITS
+from adapter_habits import ADAPTER_HABITS, METHOD_HABITS
 from habits import HABITS, ITEM_HABITS
 from plain_loop import EPS, LR, WEIGHT_DECAY, Sample, modules_of, train_plainly
+from small_run import logged
 from support import ROOT, run
 
 STEPS = 3
@@ -83,6 +84,8 @@ def make_parts(habit: str) -> dict[str, Any]:
     torch.manual_seed(1)
     if habit in ITEM_HABITS:
         return dict(ITEM_HABITS[habit][1])
+    if habit in METHOD_HABITS:
+        return METHOD_HABITS[habit]()
     return HABITS[habit]() if habit in HABITS else {"adapter": ADAPTER_HABITS[habit]()}
 
 
@@ -113,10 +116,12 @@ def train_rank(config: Path, output: Path, habit: str, environment: dict[str, st
     register_adapter(habit)
     losses = make_parts(habit)
     adapter = ["adapter.name=habit"] if losses.pop("adapter", None) else []
+    on_step = losses.pop("on_step", None)
     dataset = (lambda _: OneItem(habit)) if habit in ITEM_HABITS else None
     # A resumed run changes from no workers to two.
     workers = ["data.workers=2"] if dataset and (output / "checkpoints").exists() else []
-    ov.train(config, [f"output={output}", *adapter, *workers], "cpu", lambda _: losses, dataset=dataset, resume=True)
+    overrides = [f"output={output}", *adapter, *workers]
+    ov.train(config, overrides, "cpu", lambda _: losses, on_step, dataset=dataset, resume=True)
     torch.save(modules_of(losses).state_dict(), output / f"losses-{environment.get('RANK', 0)}.pt")
 
 
@@ -146,7 +151,7 @@ def output(tmp_path: Path) -> Iterator[Path]:
 
 @pytest.mark.filterwarnings("ignore:None of the inputs have requires_grad")
 @pytest.mark.parametrize("ranks", [1, 2])
-@pytest.mark.parametrize("habit", [*HABITS, *ADAPTER_HABITS, *ITEM_HABITS])
+@pytest.mark.parametrize("habit", [*HABITS, *ADAPTER_HABITS, *ITEM_HABITS, *METHOD_HABITS])
 def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, output: Path, habit: str, ranks: int) -> None:
     start = setup.weights | modules_of(make_parts(habit)).state_dict()
     expected = train_plainly(setup.start, make_parts(habit), batches_of(setup, habit), ranks)
@@ -164,3 +169,5 @@ def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, output: Path, habi
     assert (output / f"checkpoints/step-{STEPS - 1:08}").exists()
     resumed = train(setup, output, habit, ranks)
     assert [name for name, tensor in found.items() if not tensor.equal(resumed[name])] == []
+    if habit in METHOD_HABITS:
+        assert logged("strength", str(output)) == {1: 0.5, 2: 0.25, 3: 0.125}

@@ -48,6 +48,44 @@ def test_on_step_sees_the_log_and_can_stop_the_run_which_then_resumes() -> None:
     assert finished.loss == pytest.approx(seen[-1][2])
 
 
+def test_on_step_adds_values_to_the_log_once_even_if_a_resumed_run_repeats_it() -> None:
+    steps: list[int] = []
+
+    def on_step(info: ov.StepInfo) -> None:
+        steps.append(info.step)
+        info.log("my/half", torch.tensor([info.step / 2]))
+
+    scoring = write_test_set()
+    train(scoring, on_step=on_step)
+    train(
+        scoring,
+        "evaluation.metrics=[psnr,ssim]",
+        "train.validate_every=2",
+        "train.steps=3",
+        on_step=on_step,
+        resume=True,
+    )
+    assert steps == [1, 2, 2, 3]
+    lines = [line for line in Path("run/log.csv").read_text().splitlines() if "my/half" in line]
+    assert lines == ["1,my/half,0.5", "2,my/half,1", "3,my/half,1.5"]
+    assert sum(file.read_bytes().count(b"my/half") for file in Path("run/tensorboard").iterdir()) == 3
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "error", "message"),
+    [
+        ("loss", 1, ValueError, "the trainer uses 'loss' for its own values: choose another name, such as 'my/loss'"),
+        ("validation/psnr_y", 1, ValueError, "the trainer uses 'validation' for"),
+        ("a,b", 1, ValueError, "cannot log 'a,b': give the value a name without commas"),
+        ("pair", torch.ones(2), TypeError, r"info\.log\('pair'\) needs one number"),
+        (1.0, "swapped", TypeError, "takes a name and then a value"),
+    ],
+)
+def test_on_step_cannot_spoil_the_log(name: Any, value: Any, error: type[Exception], message: str) -> None:
+    with pytest.raises(error, match=message):
+        train(on_step=lambda info: info.log(name, value))
+
+
 @pytest.mark.filterwarnings("error")
 def test_a_folder_with_a_checkpoint_is_resumed_only_on_request() -> None:
     assert train(resume=True).step == 2

@@ -11,6 +11,10 @@
 
 #include "oasis/nn/named_tensors.h"
 
+namespace oasis::model {
+class Adapter;
+}  // namespace oasis::model
+
 namespace oasis::train {
 
 /// For each sample, a random (down, right) offset from 0 to `loss.shift` HQ pixels. Prediction and
@@ -53,6 +57,10 @@ struct LossInputs {
   /// `train.decoded_frames` picks a window.
   std::vector<std::int64_t> first_frame = {};
   std::vector<std::uint64_t> uids = {};  ///< each sample's `TrainingSample::uid`
+  /// The model's adapter (oasis/model/adapter.h), or null. It is the instance in training, so a
+  /// term can read the features that its hooks kept in this pass, and call its layers, with
+  /// gradients. `velocity` runs `after_block` again, so read such features before calling it.
+  model::Adapter* adapter = nullptr;
 };
 
 /// One summand of the loss.

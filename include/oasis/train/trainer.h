@@ -42,6 +42,10 @@ struct StepInfo {
   /// Set it to true, on any rank, to end the run after this step. The run then validates, saves a
   /// checkpoint and writes the model. If it is resumed later, it continues to `train.steps`.
   bool stop = false;
+  oasis::model::Adapter* adapter = nullptr;  ///< see `LossInputs::adapter`
+  /// What rank 0 puts here is added to this step's `log.csv` and TensorBoard. The run fails if a
+  /// name is one of the trainer's own, such as "loss/NAME", or has a comma, quote or line break.
+  std::map<std::string, double> to_log = {};
 };
 
 /// Custom parts of a training run. Each is optional, and every rank must supply the same ones.

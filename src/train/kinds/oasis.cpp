@@ -157,6 +157,7 @@ ModelInTraining OasisRun::make_model(const TrainConfig& config, c10::Device devi
           .pass = pass(results(config)),
           .critic_pass = pass(critic_results(config)),
           .velocity = std::bind_front(&TrainableOasis::velocity, &model),
+          .adapter = model.about().adapter.empty() ? nullptr : &model.adapter(),
           .gain = GainSource::frames_or_decoded_latent,
           .round_as_stored = std::bind_front(&TrainableOasis::round_as_stored, &model),
           .make_upscaler = [&model, options] {

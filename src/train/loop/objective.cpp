@@ -86,6 +86,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
       result_check_(config, device, extensions, /*is_active=*/warns),
       trained_(config.kind->make_model(config, device, result_check_.observed_extensions())) {
   loss_.set_velocity(trained_.velocity);
+  loss_.set_adapter(trained_.adapter);
   loss_.set_recompute((plan ? plan->recompute : config.recompute) == Recompute::all);
 }
 

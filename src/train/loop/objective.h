@@ -25,6 +25,7 @@ class Objective {
             const std::optional<TrainingPlan>& plan, bool warns = false);
 
   TrainableModel& model() const { return *trained_.model; }
+  oasis::model::Adapter* adapter() const { return trained_.adapter; }
   const std::string& bases() const { return trained_.bases; }
   ResultCheck& result_check() { return result_check_; }
   AdapterRecord& adapter_record() { return adapter_record_; }

@@ -4,8 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/run/blur_watch.h"
 
@@ -37,6 +39,25 @@ ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
   values.all = fmt::format("{} ({}), {}", values.major.front(), fmt::join(terms, " "),
                            fmt::join(values.minor, ", "));
   return values;
+}
+
+/// The trainer reads its own curves back, as for the best model, so a user must not add to them.
+void check_callback_name(const std::string& name) {
+  static const std::set<std::string> own_names = {
+      "loss",      "grad_norm",    "critic_grad_norm", "gain_db",    "rate",
+      "muon_rate", "adapter_rate", "critic_rate",      "validation", "evaluation"};
+  if (name.empty() || name.find_first_of(",\"\r\n") != std::string::npos) {
+    throw Error(ExitCode::usage,
+                fmt::format("on_step cannot log '{}': give the value a name without commas, quotes "
+                            "or line breaks",
+                            name));
+  }
+  if (const std::string group = name.substr(0, name.find('/')); own_names.contains(group)) {
+    throw Error(ExitCode::usage,
+                fmt::format("on_step cannot log '{0}', because the trainer uses '{1}' for its own "
+                            "values: choose another name, such as 'my/{0}'",
+                            name, group));
+  }
 }
 
 }  // namespace
@@ -86,6 +107,12 @@ void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t
   const auto warning = describe_blur(read_curves(config_.output), config_.loss, same_set_since);
   warned_of_blur_ = !warning.empty();
   if (warned_of_blur_) log::warn("step {}: {}", step, warning);
+}
+
+void Reporter::add_callback_values(std::int64_t step, LogRow row, const LogRow& logged) {
+  for (const auto& item : row) check_callback_name(item.first);
+  std::erase_if(row, [&logged](const auto& item) { return logged.contains(item.first); });
+  if (log_ && !row.empty()) log_->add(step, row);
 }
 
 void Reporter::set_paused(bool paused) {

@@ -33,6 +33,9 @@ class Reporter {
   void add_scores(std::int64_t step, const LogRow& row);
   /// Adds scores, and compares them with those of earlier validations.
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
+  /// Adds `StepInfo::to_log`, except the names in `logged`: a resumed run may repeat the callback
+  /// of a step. Throws `oasis::Error` (usage) for a name that the log cannot take.
+  void add_callback_values(std::int64_t step, LogRow row, const LogRow& logged);
   /// The scores that were added since the last step.
   const LogRow& scores() const { return scores_; }
   /// While paused, the progress line is not drawn, and the time does not count towards its speed.

@@ -74,7 +74,9 @@ nn::NamedTensors TrainStep::find_changing_buffers() const {
 }
 
 at::Tensor TrainStep::buffer_bytes() const {
-  return BufferSnapshot(find_changing_buffers(), device_).bytes();
+  nn::NamedTensors buffers = model().stored_buffers();
+  for (const auto& buffer : loss_buffers_.all()) buffers.push_back(buffer);
+  return BufferSnapshot(buffers, at::kCPU).bytes();
 }
 
 std::int64_t TrainStep::peak_memory() const {

@@ -36,12 +36,13 @@ class TrainStep {
             c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions);
 
   TrainableModel& model() const { return objective_.model(); }
+  oasis::model::Adapter* adapter() const { return objective_.adapter(); }
   const MakeUpscaler& make_upscaler() const { return objective_.make_upscaler(); }
   c10::Device device() const { return device_; }
   AdamW& optimizer() { return optimizer_; }
   CompositionCheck& composition() { return composition_; }
   const LossBuffers& loss_buffers() const { return loss_buffers_; }
-  /// A copy of the buffers that a step can change; undefined if there are none.
+  /// A copy in RAM of all buffers, and of an adapter's frozen parameters; undefined without any.
   at::Tensor buffer_bytes() const;
   ResultCheck& result_check() { return objective_.result_check(); }
   /// The peak memory of the device so far, or on the CPU that of the process, in bytes.

@@ -246,8 +246,10 @@ bool Trainer::Loop::callback_stops(LogRow row) {
   const LossBuffers& of_losses = training_.loss_buffers();
   const auto saved_hashes = has_unsaved_steps_ ? LossBuffers::Hashes() : of_losses.frozen_hashes();
   StepInfo info{state_.step, comm_->rank(), row, training_.model()};
+  info.adapter = training_.adapter();
   const at::NoGradGuard no_grad;
   on_step_(info);
+  reporter_.add_callback_values(state_.step, std::move(info.to_log), row);
   const at::Tensor has_changed_weights = training_.optimizer().adopt_user_changes();
   // A checkpoint that was saved before the callback lacks its changes.
   if (!has_unsaved_steps_) {

@@ -58,6 +58,7 @@ struct ModelInTraining {
   ForwardPass pass;
   ForwardPass critic_pass;  ///< leaves out the results that only the model's built-in losses read
   Velocity velocity;
+  oasis::model::Adapter* adapter = nullptr;  ///< owned by `model`
   GainSource gain = GainSource::frames;
   std::string bases = {};            ///< of a custom model; see `model::record_bases`
   checkpoint::StateDict start = {};  ///< the stored weights that a custom model starts from

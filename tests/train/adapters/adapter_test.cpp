@@ -1,6 +1,8 @@
 // An adapter in training, in the model's folder, and in all that reads that folder.
 #include <gmock/gmock.h>
 
+#include <cmath>
+
 #include "adapters_fixture.h"
 #include "oasis/routing/routing_model.h"
 #include "oasis/train/training_network.h"
@@ -66,6 +68,22 @@ TEST_F(Adapters, TheResultComputesWhatTheRunEvaluated) {
     EXPECT_EQ(value(name, "passes").item<std::int64_t>(), 4) << name;
   }
   EXPECT_EQ(value("run", "gains").scalar_type(), at::kFloat);
+}
+
+TEST_F(Adapters, LossesAndTheCallbackGetTheInstanceInTraining) {
+  extensions_.losses = [](c10::Device) {
+    return LossTerms{make_loss_term("gains", 1, [](const LossInputs& in) {
+      return dynamic_cast<ProbeAdapter&>(*in.adapter).gains.sum();
+    })};
+  };
+  extensions_.on_step = [](StepInfo& info) {
+    info.to_log["gains"] = dynamic_cast<ProbeAdapter&>(*info.adapter).gains.sum().item<double>();
+  };
+  train("run", {active_, "loss.pixel=off", "optimizer.ema=off"});
+  const auto curves = read_curves(folder_ / "run");
+  EXPECT_EQ(curves.at("loss/gains").front().second, 3);
+  EXPECT_NEAR(curves.at("grad_norm").front().second, std::sqrt(3.0), 1e-6);
+  EXPECT_NEAR(curves.at("gains").back().second, value("run", "gains").sum().item<double>(), 1e-6);
 }
 
 TEST_F(Adapters, SkippedStepsAndTrialPassesLeaveTheBuffersUnchanged) {
