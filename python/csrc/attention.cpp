@@ -79,6 +79,11 @@ Tensor attend(const Tensor& q, const Tensor& k, const Tensor& v, Grid grid, Patt
   return nn::routed_attention(dense(q), dense(k), dense(v), tokens, entries, {}).contiguous();
 }
 
+/// Returns the number of (query, key) pairs that one head with this pattern computes.
+double count_pairs(c10::IntArrayRef grid, const std::string& pattern) {
+  return nn::find_pattern(pattern_entry(pattern)).pairs({grid.at(0), grid.at(1), grid.at(2)});
+}
+
 /// The backward pass for traced graphs. They cannot keep the tensors that each pattern saves, so
 /// this repeats the forward pass.
 Gradients attend_backward(const Tensor& grad, const Tensor& q, const Tensor& k, const Tensor& v,
@@ -182,6 +187,8 @@ TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.impl("attention_backward",
                dispatch(DispatchKey::CompositeExplicitAutograd, &attend_backward));
   library.impl("attention_backward", dispatch(DispatchKey::Meta, &attend_backward_meta));
+
+  library.def("attention_pairs(int[] grid, str pattern) -> float", &count_pairs);
 }
 
 }  // namespace oasis::python

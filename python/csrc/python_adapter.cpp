@@ -14,6 +14,7 @@
 #include "config/settings_section.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/adapter_summary.h"
+#include "model/oasis/flop_count.h"
 
 namespace oasis::python {
 namespace {
@@ -115,6 +116,17 @@ at::Tensor PythonAdapter::after_step(const at::Tensor& z_h, const at::Tensor& z_
 
 std::int64_t PythonAdapter::activation_bytes(const TokenGrid& grid, bool with_gradients) const {
   return call_python("adapter_bytes", {handle_, sides_of(grid), with_gradients})[0].toInt();
+}
+
+double PythonAdapter::count_macs(const model::ModelDescription& about,
+                                 const model::ClipExtent& lq) {
+  const auto [frames, height, width] = model::latent_of(lq.frames, lq.height, lq.width);
+  const std::vector<std::int64_t> clip = {1, 3, lq.frames, lq.height, lq.width},
+                                  latent = {1, about.vae.z_dim, frames, height, width},
+                                  grid = {frames, height / 2, width / 2};
+  return call_python("count_adapter_macs",
+                     {handle_, clip, latent, grid, about.dit.dim, about.dit.layers})[0]
+      .toDouble();
 }
 
 void PythonAdapter::train(bool on) {

@@ -6,13 +6,14 @@
 #include <set>
 #include <string>
 
+#include "model/oasis/model_cost.h"
 #include "oasis/model/adapter.h"
 
 namespace oasis::python {
 
 /// Presents a Python adapter (_adapter.py) as a C++ one. The two share their parameters and
 /// buffers, under the same names.
-class PythonAdapter final : public model::Adapter {
+class PythonAdapter final : public model::Adapter, public model::CountableAdapter {
  public:
   /// `created` holds the results of the callback `create_adapter`.
   explicit PythonAdapter(const torch::jit::Stack& created);
@@ -25,6 +26,7 @@ class PythonAdapter final : public model::Adapter {
                          const TokenGrid& grid) override;
   at::Tensor after_step(const at::Tensor& z_h, const at::Tensor& z_l) override;
   std::int64_t activation_bytes(const TokenGrid& grid, bool with_gradients) const override;
+  double count_macs(const model::ModelDescription& about, const model::ClipExtent& lq) override;
 
   void train(bool on) override;
   using Adapter::to;

@@ -3,7 +3,7 @@
 The implementation is the C++ library of the OASIS programs. See docs/python.md.
 """
 
-from . import diffusers, metrics
+from . import _adapter_cost, diffusers, metrics  # noqa: F401 (importing _adapter_cost registers its callback)
 from ._adapter import Adapter, DitSizes, TokenGrid, register_adapter
 from ._attention import attention
 from ._custom_metrics import register_metric

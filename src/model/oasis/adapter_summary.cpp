@@ -219,7 +219,7 @@ AdapterProbe::AdapterProbe(ModelDescription about, c10::Device device, std::uint
   }
 }
 
-AdapterSummary AdapterProbe::run(const checkpoint::StateDict* state, const LqSize& size) {
+void AdapterProbe::use(const std::function<void(Adapter&)>& work) {
   if (!adapter_) throw Error(problem_);
   const c10::InferenceMode ordinary_tensors(false);
   const at::NoGradGuard no_grad;
@@ -227,20 +227,26 @@ AdapterSummary AdapterProbe::run(const checkpoint::StateDict* state, const LqSiz
   const FullFloat32 no_tf32(true);
   const UncountedWork not_training;
   const BorrowedGenerators generators(device_, seed_);
-  // A change of mode lets the adapter drop what it has derived from its earlier tensors.
-  adapter_->train();
-  adapter_->eval();
-  if (state != nullptr) load_adapter_state(*adapter_, *state, "its saved tensors");
+  work(*adapter_);
+}
+
+AdapterSummary AdapterProbe::run(const checkpoint::StateDict* state, const LqSize& size) {
   AdapterSummary summary{size, hash_of_settings(about_)};
-  std::exception_ptr failure;
-  try {
-    adapter_->to(device_);
-    summary.hooks = sketch_hooks(*adapter_, about_, size, device_);
-  } catch (const std::exception&) {
-    failure = std::current_exception();
-  }
-  adapter_->to(at::Device(at::kCPU));
-  if (failure) std::rethrow_exception(failure);
+  use([&](Adapter& adapter) {
+    // A change of mode lets the adapter drop what it has derived from its earlier tensors.
+    adapter.train();
+    adapter.eval();
+    if (state != nullptr) load_adapter_state(adapter, *state, "its saved tensors");
+    std::exception_ptr failure;
+    try {
+      adapter.to(device_);
+      summary.hooks = sketch_hooks(adapter, about_, size, device_);
+    } catch (const std::exception&) {
+      failure = std::current_exception();
+    }
+    adapter.to(at::Device(at::kCPU));
+    if (failure) std::rethrow_exception(failure);
+  });
   return summary;
 }
 

@@ -46,8 +46,9 @@ struct AdapterSummary {
 checkpoint::SafetensorsMetadata adapter_metadata(const std::string& summary);
 std::optional<AdapterSummary> stored_summary(const ModelFolder& model, const std::string& file);
 
-/// An instance of the adapter of `about` that serves only for summaries. It is on `device` only
-/// while its hooks run. No function changes the state of a default random generator.
+/// An instance of the adapter of `about` that serves only for summaries and counts. It is on
+/// `device` only while `run` calls its hooks. No function changes the state of a default random
+/// generator.
 class AdapterProbe {
  public:
   /// Never throws. If the adapter cannot be built, `run` throws and `find_edit` warns.
@@ -61,6 +62,9 @@ class AdapterProbe {
   /// the two cannot be compared, because the settings differ or a hook fails, it warns and returns
   /// "".
   std::string find_edit(const checkpoint::StateDict& state, const AdapterSummary& stored);
+
+  /// Calls `work` with the instance, without gradients or autocast. Throws if there is none.
+  void use(const std::function<void(Adapter&)>& work);
 
   bool shares_tensors_with(const AdapterProbe& other) const;
 
