@@ -41,9 +41,10 @@ OASIS_JSON_FIELDS(Picture, uri, width, height)
 OASIS_JSON_FIELDS(FramePictures, frame, why, output, reference, bicubic)
 OASIS_JSON_FIELDS(ClipPictures, frames, slice_output, slice_reference)
 OASIS_JSON_FIELDS(ClipIdentity, files, first_frame)
+OASIS_JSON_FIELDS(ClipTiming, seconds, frames, device, precision)
 OASIS_JSON_FIELDS(ClipResult, name, output, reference, error, frames, width, height, fps, scores,
                   notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures, input,
-                  reference_identity, input_identity, is_cropped)
+                  reference_identity, input_identity, is_cropped, timing)
 OASIS_JSON_FIELDS(EvaluationResult, method, protocol, deviations, versions, metrics, missing, means,
                   clips, published, warnings, mean_clips, has_other_lq, is_deflickered)
 
@@ -60,6 +61,21 @@ void read_numbers(Json& json) {
   }
 }
 
+Json cost_json(const MethodCost& cost) {
+  return {{"parameters", cost.parameters ? Json(*cost.parameters) : Json()},
+          {"macs", cost.macs ? Json(*cost.macs) : Json()},
+          {"problem", cost.problem}};
+}
+
+// The inverse of `cost_json`. Results of earlier releases have no cost, so `json` may be null.
+MethodCost cost_from(Json& json) {
+  MethodCost cost;
+  if (!json["parameters"].is_null()) cost.parameters = json["parameters"].get<std::int64_t>();
+  if (!json["macs"].is_null()) cost.macs = json["macs"].get<double>();
+  cost.problem = json.value("problem", "");
+  return cost;
+}
+
 Json result_json(const EvaluationResult& result, bool with_pictures) {
   Json json = {{"format", kFormat}, {"count", 0}, {"method", result.method}};
   json["settings"] = protocol_settings(result.settings);
@@ -70,6 +86,7 @@ Json result_json(const EvaluationResult& result, bool with_pictures) {
   json["frames"] = frame_range_text(result.frames);
   json["step"] = result.step ? Json(*result.step) : Json();
   json["is_downscaled"] = result.is_downscaled ? Json(*result.is_downscaled) : Json();
+  json["cost"] = cost_json(result.cost);
   json.update(Json(result));
   for (Json& metric : json["metrics"]) {
     if (metric["is_registered"] == false) metric.erase("fixed_value");
@@ -83,6 +100,7 @@ Json result_json(const EvaluationResult& result, bool with_pictures) {
       continue;
     }
     clip.erase("error");
+    if (clip["timing"]["frames"] == 0) clip.erase("timing");
     if (!with_pictures) clip.erase("pictures");
     json["count"] = json["count"].get<int>() + 1;
   }
@@ -108,6 +126,7 @@ EvaluationResult result_from(Json& json) {
   result.settings.overridden = json.value("overridden", ProtocolSettings());
   result.frames = media::parse_frame_range(json.value("frames", ":"));
   if (!json["step"].is_null()) result.step = json["step"].get<std::int64_t>();
+  result.cost = cost_from(json["cost"]);
   const Json& downscaled = json["is_downscaled"];
   result.is_downscaled =
       downscaled.is_null() ? std::nullopt : std::optional(downscaled.get<bool>());

@@ -62,6 +62,14 @@ struct ClipIdentity {
   std::string first_frame;  ///< The hash of its first decoded frame, which a lossless copy keeps.
 };
 
+/// How long a model took to upscale a clip, without reading and writing its frames.
+struct ClipTiming {
+  double seconds = 0;
+  std::int64_t frames = 0;     ///< that were upscaled in that time; 0 if the clip was not timed
+  std::string device = {};     ///< "NVIDIA H200"
+  std::string precision = {};  ///< "bf16"
+};
+
 /// Scores of one clip.
 struct ClipResult {
   std::string name;
@@ -81,6 +89,7 @@ struct ClipResult {
   std::filesystem::path input = {};  ///< the low-quality clip; empty if it is not known
   ClipIdentity reference_identity = {}, input_identity = {};
   bool is_cropped = false;  ///< The output and the reference were cropped to a common size.
+  ClipTiming timing = {};
 };
 
 /// A row of a published table.
@@ -90,6 +99,13 @@ struct PublishedRow {
   std::map<std::string, double> values;         ///< by metric key
   std::map<std::string, std::string> warnings;  ///< by metric key: "protocol unknown"
   std::string source;
+};
+
+/// The size and the operations of the model that upscaled the clips, as far as they are known.
+struct MethodCost {
+  std::optional<std::int64_t> parameters = {};
+  std::optional<double> macs = {};  ///< multiply-accumulates for 33 output frames of 1280x720
+  std::string problem = {};         ///< why the model could not be counted
 };
 
 /// All that an evaluation found.
@@ -114,6 +130,7 @@ struct EvaluationResult {
   std::optional<bool> is_downscaled = false;
   bool has_other_lq = false;    ///< The LQ clips are not those of the `published` rows.
   bool is_deflickered = false;  ///< An earlier release passed the outputs through the stabiliser.
+  MethodCost cost = {};
 };
 
 /// One method against the first, clip by clip.

@@ -13,6 +13,7 @@
 #include "eval/metric_failure.h"
 #include "eval/published.h"
 #include "eval/sets/earlier_results.h"
+#include "eval/sets/set_cost.h"
 #include "eval/sets/test_set.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -102,10 +103,12 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   std::vector<UpscaledSet> upscaled;
   infer::ModelRecord identity;
   std::optional<std::int64_t> step;
+  MethodCost cost;
   {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();
     step = upscaler.step();
+    cost = upscaler.count_cost();
     set_other_results_aside(job.output, sets, identity);
     for (const TestSet& set : sets) {
       log::info("{}: input {}, ground truth {}", set.name, set.lq.string(),
@@ -123,6 +126,8 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     auto [result, code] =
         complete_set_result(sets[i], upscaled[i], identity, evaluate(upscaled[i].pairs, options));
     result.result.step = step;
+    add_costs(cost, upscaled[i].timings, result.result);
+    if (job.resume) keep_stored_timings(job.output / (sets[i].name + ".json"), result.result);
     // The first set with ground truth has already reported all missing weight files.
     if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
     write_set_results(job.output, result);

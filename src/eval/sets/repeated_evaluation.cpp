@@ -17,6 +17,7 @@
 #include "eval/metric_failure.h"
 #include "eval/published.h"
 #include "eval/sets/earlier_results.h"
+#include "eval/sets/set_cost.h"
 #include "media/file_kind.h"
 #include "media/result_mark.h"
 #include "oasis/core/log.h"
@@ -128,13 +129,15 @@ void remove_empty_folders(const TestSet& set, const std::filesystem::path& folde
   }
 }
 
-/// Gives `now` the scores that `file` has for the same step, so that only further metrics are new.
+/// Gives `now` the scores and the cost that `file` has for the same step, so that only further
+/// metrics are new.
 void keep_stored_scores(const std::filesystem::path& file, EvaluationResult& now) try {
   const EvaluationResult stored = read_results(file);
   if (stored.step != now.step ||
       !std::ranges::equal(stored.clips, now.clips, {}, &ClipResult::name, &ClipResult::name)) {
     return;
   }
+  if (stored.cost.parameters) now.cost = stored.cost;  // The adapter may have been edited since.
   for (MetricInfo& metric : now.metrics) {
     const std::string key = metric.key;
     const auto before = std::ranges::find(stored.metrics, key, &MetricInfo::key);
@@ -207,9 +210,10 @@ RepeatedEvaluation::RepeatedEvaluation(ModelEvaluation job, EvaluationOptions op
 }
 
 RepeatedEvaluation::Plan RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model,
-                                                  c10::Device device,
+                                                  const model::LoadOptions& loading,
                                                   const infer::MemoryBudget& budget) {
-  options_.device = device;
+  options_.device = loading.device;
+  job_.model.loading = loading;
   options_.checked = job_.check_content ? CheckedClips::inputs : CheckedClips::none;
   job_.model.budget = budget;
   const SetUpscaler upscaler(std::move(model), job_.model, options_);
@@ -273,8 +277,15 @@ EvaluationOptions RepeatedEvaluation::options_for(const Round& round) const {
   return options;
 }
 
+MethodCost RepeatedEvaluation::cost_of(const SetUpscaler& upscaler, const Round& round) {
+  // The baseline and the start model may have other architectures, but all later steps share one.
+  if (round.step.value_or(0) == 0) return upscaler.count_cost();
+  if (!trained_cost_) trained_cost_ = upscaler.count_cost();
+  return *trained_cost_;
+}
+
 Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& round, int process,
-                                      const std::function<void(double)>& progress) const {
+                                      const std::function<void(double)>& progress) {
   std::vector<Set> own;
   std::size_t passes = 0, done = 0;  // Each clip takes two passes: upscaling and scoring.
   for (const std::vector<int>& owners : deal(round)) {
@@ -293,7 +304,9 @@ Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& 
   EvaluationOptions options = options_for(round);
   std::vector<SetShare> shares(own.size());
   std::vector<std::vector<ClipPair>> pairs(own.size());
+  std::vector<std::vector<ClipTiming>> timings(own.size());
   std::optional<SetUpscaler> upscaler;
+  MethodCost cost;
   for (std::size_t n = 0; n < own.size(); ++n) {
     const Set& set = own[n];
     SetShare& share = shares[n];
@@ -306,10 +319,11 @@ Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& 
     const bool reuses = std::ranges::count(round.upscaled, round.sets[n]) > 0;
     delete_outputs(set, folder, /*keeps_intact=*/reuses);
     share.problem = problem_of([&] {
-      if (!upscaler) upscaler.emplace(make_model(), job_.model, options);
+      if (!upscaler) cost = cost_of(upscaler.emplace(make_model(), job_.model, options), round);
       UpscaledSet upscaled = upscaler->upscale(set, folder, /*resume=*/reuses, clip_done);
       share = {.notes = std::move(upscaled.notes), .downscaled = upscaled.downscaled};
       pairs[n] = std::move(upscaled.pairs);
+      timings[n] = std::move(upscaled.timings);
     });
     // The clips of a failed set are useless, and may fill the disk that the other sets need.
     if (!share.problem.empty()) {
@@ -324,8 +338,10 @@ Share RepeatedEvaluation::score_share(const MakeModel& make_model, const Round& 
     if (!shares[n].problem.empty() || pairs[n].empty()) continue;
     options.metrics.clear();
     for (const Metric& metric : own[n].metrics) options.metrics.push_back(metric.name);
-    shares[n].problem =
-        problem_of([&] { shares[n].evaluation = evaluate(pairs[n], options, clip_done); });
+    shares[n].problem = problem_of([&] {
+      shares[n].evaluation = evaluate(pairs[n], options, clip_done);
+      add_costs(cost, timings[n], shares[n].evaluation.result);
+    });
   }
   return {std::move(shares), std::move(quiet.warnings)};
 }
@@ -382,7 +398,9 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
   }
   joined.evaluation.result.step = round.step;
   if (std::ranges::any_of(round.upscaled, [&](std::size_t i) { return &sets_[i] == &set; })) {
-    keep_stored_scores(folder_of(round) / (set.name + ".json"), joined.evaluation.result);
+    const std::filesystem::path file = folder_of(round) / (set.name + ".json");
+    keep_stored_scores(file, joined.evaluation.result);
+    keep_stored_timings(file, joined.evaluation.result);
   }
   if (round.is_baseline) joined.evaluation.result.versions[kSetIdentityKey] = set.identity;
   const auto [scored, code] =

@@ -82,14 +82,14 @@ class RepeatedEvaluation {
   /// Fixes the memory by which tiles and chunks are chosen, and logs them for `model`, which is not
   /// run. Throws `oasis::Error` (out_of_memory) if the clips cannot be upscaled within `budget`,
   /// and as `check_input` does for the new sets.
-  Plan plan(std::unique_ptr<model::ClipModel> model, c10::Device device,
+  Plan plan(std::unique_ptr<model::ClipModel> model, const model::LoadOptions& loading,
             const infer::MemoryBudget& budget);
 
   /// Upscales and scores the clips of `process`, and reports the finished fraction to `progress`.
   /// Throws on a signal, and a `RegisteredMetricError`. Any other failure becomes the `problem` of
   /// its set.
   Share score_share(const MakeModel& make_model, const Round& round, int process,
-                    const std::function<void(double)>& progress) const;
+                    const std::function<void(double)>& progress);
   /// Returns the scores of the round's sets, and replaces their results files. `shares` is in the
   /// order of the processes.
   std::vector<Scores> combine(const Round& round, std::vector<Share> shares);
@@ -103,6 +103,7 @@ class RepeatedEvaluation {
   std::vector<std::vector<int>> deal(const Round& round) const;
   std::filesystem::path folder_of(const Round& round) const;
   EvaluationOptions options_for(const Round& round) const;
+  MethodCost cost_of(const SetUpscaler& upscaler, const Round& round);
   Scores finish(const Round& round, const Set& set, SetShare joined) const;
 
   ModelEvaluation job_;
@@ -110,6 +111,7 @@ class RepeatedEvaluation {
   std::vector<Set> sets_;
   std::int64_t frames_ = 0;
   std::set<std::string> logged_warnings_;
+  std::optional<MethodCost> trained_cost_;
 };
 
 }  // namespace oasis::eval

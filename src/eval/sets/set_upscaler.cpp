@@ -204,6 +204,7 @@ ClipPlan SetUpscaler::plan(const ClipPair& clip) const {
 UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, bool resume,
                                  const ClipDone& clip_done) const {
   UpscaledSet done{set.clips, {}};
+  done.timings.resize(set.clips.size());
   std::size_t number = 0;
   for (ClipPair& clip : done.pairs) {
     ++number;
@@ -221,7 +222,7 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
                 kept ? "already upscaled"
                      : fmt::format("{}x{} -> {}x{}", sizes.lq.width, sizes.lq.height,
                                    sizes.output.width, sizes.output.height));
-      if (!kept) write_clip(clip, sizes, work, end);
+      if (!kept) done.timings[number - 1] = write_clip(clip, sizes, work, end);
       done.downscaled |= sizes.network != sizes.lq;
       const std::string note = resampling_note(sizes, scale_);
       if (!note.empty() && std::ranges::find(done.notes, note) == done.notes.end()) {
@@ -275,8 +276,8 @@ infer::Fingerprint SetUpscaler::fingerprint_of(const ClipPair& clip, const ClipS
           .version1 = fmt::format("{:016x}", hash_text(version1))};
 }
 
-void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, infer::Fingerprint work,
-                             std::int64_t end) const {
+ClipTiming SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
+                                   infer::Fingerprint work, std::int64_t end) const {
   StreamOptions reading = stream_options(evaluation_);
   reading.frames = {};
   if (end != kWholeClip && count_frames(clip.input, {{end, end + 1}, reading.threads}) == 0) {
@@ -312,8 +313,10 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, infer
     writer->write(frame);
     ++written;
   };
+  // A run that ends early has computed frames that it never delivers, so it is not timed.
+  infer::UpscaleReport report;
   try {
-    run.run(media::rgb_source(read), media::rgb_sink(write), [&](std::int64_t done) {
+    report = run.run(media::rgb_source(read), media::rgb_sink(write), [&](std::int64_t done) {
       progress.update(std::min(done, end));
       if (done >= end) throw RangeFinished();
     });
@@ -332,6 +335,8 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, infer
   }
   writer->finish();
   progress.finish();
+  return {report.times.model, report.frames, describe_timed_device(models_.front()->device()),
+          precision_name(model_.loading.precision)};
 }
 
 }  // namespace oasis::eval

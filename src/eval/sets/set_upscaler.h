@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "eval/clip_done.h"
+#include "eval/sets/set_cost.h"
 #include "eval/sets/test_set.h"
 #include "infer/run/fingerprint.h"
 #include "infer/run/models.h"
@@ -43,6 +44,8 @@ struct UpscaledSet {
   std::vector<ClipPair> pairs;
   std::vector<std::string> notes;  ///< notes on any resizing of the model's input or output
   bool downscaled = false;         ///< whether the input of any clip was downscaled
+  /// One for each of `pairs`. A clip is not timed if it is kept, or cut short by the frame range.
+  std::vector<ClipTiming> timings = {};
 };
 
 /// What upscaling one clip will take.
@@ -82,6 +85,7 @@ class SetUpscaler {
   const infer::ModelRecord& identity() const { return identity_; }
   /// Returns the training step of a model that was loaded by its name, if it records one.
   std::optional<std::int64_t> step() const { return step_; }
+  MethodCost count_cost() const { return count_method_cost(models_); }
 
  private:
   /// Sets `scale_` and `full_size_` from the loaded `models_`. Both constructors call it.
@@ -91,8 +95,8 @@ class SetUpscaler {
   bool runs_at_full_size(const ClipSizes& sizes) const;
   infer::Fingerprint fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const;
   /// Writes the frames before `end` as a run on the whole clip would.
-  void write_clip(const ClipPair& clip, const ClipSizes& sizes, infer::Fingerprint work,
-                  std::int64_t end) const;
+  ClipTiming write_clip(const ClipPair& clip, const ClipSizes& sizes, infer::Fingerprint work,
+                        std::int64_t end) const;
 
   ModelSettings model_;
   EvaluationOptions evaluation_;

@@ -223,7 +223,7 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
 RunEvaluation::Evaluator::Plan RunEvaluation::plan_or_refuse(const MakeUpscaler& make_model,
                                                              const infer::MemoryBudget& budget) {
   try {
-    return evaluator_->plan(make_model(), loading_.device, budget);
+    return evaluator_->plan(make_model(), loading_, budget);
   } catch (const Error& error) {
     if (error.code() != ExitCode::out_of_memory) throw;
   }
