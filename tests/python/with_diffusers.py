@@ -1,15 +1,20 @@
 """Exports in diffusers itself. Not named test_*, since scripts/test_pip_install runs those without diffusers."""
 
 import importlib
+import json
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 import pytest
 import safetensors.torch
 import torch
+from torch.nn.attention import SDPBackend, sdpa_kernel
 from torch.testing import assert_close
+from torch.utils.flop_counter import FlopCounterMode
 
 import oasis_vsr as ov
+from small_run import train, write_test_set
 from support import run, run_examples
 
 diffusers: Any = importlib.import_module("diffusers")  # hidden from mypy, which would read all of it
@@ -67,6 +72,52 @@ def test_an_export_gives_our_frames_also_after_fine_tuning_and_import(wan: Path)
     tuned = ov.load("back")(lq)
     assert (tuned - expected).abs().max() > 1e-2
     assert_close(tuned, upscale(transformer, lq), rtol=0, atol=1e-4)
+
+
+class EveryHook(ov.Adapter):
+    def __init__(self, _: Mapping[str, Any], dit: ov.DitSizes) -> None:
+        super().__init__()
+        self.from_lq = torch.nn.Conv3d(3, dit.in_channels, (1, 2, 2), stride=(4, 2, 2))
+        self.over_time = torch.nn.MultiheadAttention(dit.dim, 2)
+        self.fuse = torch.nn.Conv3d(2 * dit.in_channels, dit.in_channels, 3, padding=1)
+
+    def after_projector(self, z_l: torch.Tensor, lq: torch.Tensor) -> Any:
+        return z_l + self.from_lq(lq)
+
+    def after_block(self, tokens: torch.Tensor, block: int, grid: ov.TokenGrid) -> Any:
+        x = tokens.view(grid.frames, -1, tokens.size(2))
+        return tokens + self.over_time(x, x, x, need_weights=False)[0].view_as(tokens)
+
+    def after_step(self, z_h: torch.Tensor, z_l: torch.Tensor) -> Any:
+        return z_h + self.fuse(torch.cat([z_h, z_l], 1))
+
+
+@pytest.mark.usefixtures("training_inputs", "wan")
+def test_the_stored_cost_is_that_of_torchs_counter_on_a_twin() -> None:
+    run("oasis-convert", "wan", "--dit", "published", "--vae", "vae", "global")
+    ov.register_adapter("every_hook", EveryHook)
+    train("start=global", "adapter.name=every_hook", "train.parts=adapter", "train.steps=1", write_test_set())
+    cost = json.loads(Path("run/evaluation/set.json").read_text())["cost"]
+
+    dit = diffusers.WanTransformer3DModel.from_pretrained("published").to("meta")
+    vae = diffusers.AutoencoderKLWan.from_pretrained("vae").to("meta")
+    adapter = EveryHook({}, ov.DitSizes(64, 2, 4, 16, 32, 16, 8, 16, 16)).to("meta")
+    projector = torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2), padding=(3, 0, 0), device="meta")
+    for block in dit.blocks:
+        block.register_forward_hook(lambda _block, _inputs, x: adapter.after_block(x, 0, ov.TokenGrid(9, 45, 80)))
+    lq, prompt = torch.empty(1, 3, 33, 180, 320, device="meta"), torch.empty(1, 512, 8, device="meta")
+    with torch.no_grad(), sdpa_kernel(SDPBackend.MATH), FlopCounterMode(display=False) as counter:
+        z_l = adapter.after_projector(projector(lq), lq)
+        z_h = z_l - dit(z_l, torch.empty(1, device="meta"), prompt).sample
+        assert vae.decode(adapter.after_step(z_h, z_l)).sample.shape == (1, 3, 33, 720, 1280)
+
+    parts = projector, dit, adapter, vae.post_quant_conv, vae.decoder
+    assert cost["parameters"] == sum(parameter.numel() for part in parts for parameter in part.parameters())
+    # With a constant timestep and a prompt of zeros, inference precomputes the results of these modules.
+    by_module = counter.get_flop_counts().items()
+    constant = sum(sum(flops.values()) for name, flops in by_module if name.endswith((".attn2", ".condition_embedder")))
+    print(f"MACs: ours {cost['macs']}, torch's {counter.get_total_flops() // 2}, of which constant {constant // 2}")
+    assert cost["macs"] == (counter.get_total_flops() - constant) / 2
 
 
 def test_the_examples_of_the_manual() -> None:

@@ -242,6 +242,10 @@ void add_paper_options(CLI::App& app, EvalOptions& options) {
                  "Write the means of all sets as Markdown (.md), LaTeX (.tex) or CSV (.csv)")
       ->option_text("FILE")
       ->needs("--compare");
+  app.add_flag("--cost", options.study.with_cost,
+               "Also compare the parameters, the multiply-accumulates for 33 frames of 1280x720, "
+               "and the seconds per frame")
+      ->needs("--compare");
   auto* figure = app.add_option("--figure", options.figure,
                                 "Write the methods' crops and temporal profiles as one PNG, or as "
                                 "separate files with a LaTeX layout, figure.tex, into a folder")

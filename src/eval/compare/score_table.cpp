@@ -88,12 +88,26 @@ ScoreTable make_score_table(const Study& study) {
       table.rows.push_back(std::move(row));
     }
   }
+  for (const CostComparison::Row& cost : study.cost.rows) {
+    ScoreTable::Row row{cost_set_name(study), cost.metric,
+                        std::vector<ScoreTable::Cell>(table.columns.size())};
+    row.is_cost = true;
+    for (const auto& [method, value] : cost.values) {
+      row.cells[column(method, false)] = {value.mean, value.deviation};
+    }
+    rank_cells(row);
+    table.rows.push_back(std::move(row));
+  }
   if (has_seeds) table.legend.emplace_back("± standard deviation over seeds");
   if (std::ranges::any_of(table.columns, &ScoreTable::Column::has_other_frames)) {
     table.legend.emplace_back("* scored on other frames or crops");
   }
   if (has_published) table.legend.emplace_back("† as published");
   return table;
+}
+
+std::string cost_set_name(const Study& study) {
+  return study.sets.front().name.empty() ? "" : "all";
 }
 
 std::string method_remarks(const Study& study, const std::string& method) {

@@ -9,7 +9,8 @@
 namespace oasis::eval {
 
 /// The means of a study, laid out like Table 1 of the OASIS paper: a row for each set and metric,
-/// and a column for each method. Published methods come first, then bicubic.
+/// and a column for each method. Published methods come first, then bicubic. The rows of
+/// `Study::cost` come last.
 struct ScoreTable {
   struct Column {
     std::string method;
@@ -27,6 +28,7 @@ struct ScoreTable {
     MetricInfo metric;
     std::vector<Cell> cells;
     std::string coverage = {};  ///< "2 of 3 clips"; empty if the means cover the whole set
+    bool is_cost = false;
   };
   std::vector<Column> columns;
   std::vector<Row> rows;
@@ -34,6 +36,9 @@ struct ScoreTable {
 };
 
 ScoreTable make_score_table(const Study& study);
+
+/// Returns what stands in place of a set's name beside the costs, which cover all sets.
+std::string cost_set_name(const Study& study);
 
 /// Returns what must follow the name of `method` in a table, such as " (unfinished, step 20)" or
 /// " (runs differ in optimizer.lr)". It is usually empty.

@@ -290,6 +290,7 @@ Study compare_sources(std::vector<Source> sources, const StudyOptions& options) 
   }
   study.mixed_keys = mixed_keys(sources);
   study.settings = differing_settings(sources);
+  if (options.with_cost) study.cost = compare_costs(sources);
   for (const auto& [name, methods] : methods_by_set) {
     std::vector<PublishedRow> published;
     if (options.published)

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "eval/compare/cost_comparison.h"
 #include "eval/compare/sources.h"
 #include "eval/comparison.h"
 
@@ -21,6 +22,7 @@ struct StudyOptions {
   /// The published table to add. An empty name selects the table of each set's own name.
   std::optional<std::string> published = {};
   std::vector<std::string> metrics = {};  ///< the only ones to compare; empty means all
+  bool with_cost = false;
 };
 
 struct ComparedRun {
@@ -52,6 +54,7 @@ struct Study {
   /// By method, the scored steps that are not the last of a finished run: "unfinished, step 20", or
   /// "step 20 of 40".
   std::map<std::string, std::set<std::string>> early_steps;
+  CostComparison cost;  ///< empty without `StudyOptions::with_cost`
 };
 
 /// Compares sources whose `results` are filled. Those with the same label are seeds of one method.

@@ -69,6 +69,37 @@ TextRows summary_rows(const ScoreTable& table) {
   return rows;
 }
 
+/// Formats the costs as a table of their own, with a row for each method.
+std::string cost_text(const Study& study, std::size_t width) {
+  if (study.cost.rows.empty()) return {};
+  TextRows rows = {{"method"}};
+  for (const std::string& method : study.methods) rows.push_back({method});
+  for (const auto& [metric, values] : study.cost.rows) {
+    rows[0].push_back(metric.label);
+    for (std::size_t i = 0; i < study.methods.size(); ++i) {
+      const auto found = values.find(study.methods[i]);
+      ScoreTable::Cell cell;
+      if (found != values.end()) cell = {found->second.mean, found->second.deviation};
+      rows[i + 1].push_back(cell_text(cell, metric.decimals));
+    }
+  }
+  std::string text = "\nCost\n" + format_table(rows, {.width = width});
+  for (const std::string& note : study.cost.notes) text += "note: " + note + "\n";
+  return text;
+}
+
+Json costs_json(const Study& study) {
+  Json json = Json::array();
+  for (const std::string& method : study.methods) {
+    Json own = {{"method", method}};
+    for (const auto& [metric, values] : study.cost.rows) {
+      own[metric.key] = values.contains(method) ? Json(values.at(method).mean) : Json();
+    }
+    json.push_back(std::move(own));
+  }
+  return json;
+}
+
 Json study_json(const Study& study, bool for_page) {
   Json json;
   for (const char* list : {"format", "methods", "differences", "notes", "seed_differences"}) {
@@ -106,6 +137,8 @@ Json study_json(const Study& study, bool for_page) {
                             {"unfinished", run.is_unfinished}});
   }
   json["settings"] = study.settings;
+  if (!study.cost.rows.empty()) json["costs"] = costs_json(study);
+  for (const std::string& note : study.cost.notes) json["notes"].push_back(note);
   return json;
 }
 
@@ -126,8 +159,10 @@ Json table_json(const ScoreTable& table) {
 }  // namespace
 
 std::string to_text(const Study& study, std::size_t width) {
-  const ScoreTable table = make_score_table(study);
-  if (is_plain_comparison(study, table)) return to_text(study.sets.front(), width);
+  ScoreTable table = make_score_table(study);
+  std::erase_if(table.rows, [](const ScoreTable::Row& row) { return row.is_cost; });
+  if (is_plain_comparison(study, table))
+    return to_text(study.sets.front(), width) + cost_text(study, width);
   std::string text;
   if (!study.runs.empty())
     text += format_table(run_rows(study), {.width = width, .labels = 2}) + "\n";
@@ -145,6 +180,7 @@ std::string to_text(const Study& study, std::size_t width) {
     add(set.seed_differences, "seed");
     text += comparison_notes(set, set.name.empty() ? "" : set.name + ": ");
   }
+  text += cost_text(study, width);
   if (study.settings.empty()) return text;
   return text + "\nSettings that differ\n" + format_table(study.settings, {.width = width});
 }
@@ -160,12 +196,21 @@ std::string to_csv(const Study& study) {
       each.method += method_remarks(study, each.method);
     text += comparison_csv_rows(set, has_names ? "," + csv_field(set.name) : "");
   }
+  for (const auto& [metric, values] : study.cost.rows) {
+    for (const std::string& method : study.methods) {
+      if (!values.contains(method)) continue;
+      text += fmt::format("{},{},{},,,,,,{}\n", metric.key,
+                          csv_field(method + method_remarks(study, method)), values.at(method).mean,
+                          has_names ? "," + cost_set_name(study) : "");
+    }
+  }
   return text;
 }
 
 void write_page(const Study& study, const std::filesystem::path& path) {
   Json json = study_json(study, /*for_page=*/true);
-  if (const ScoreTable table = make_score_table(study); !is_plain_comparison(study, table)) {
+  const ScoreTable table = make_score_table(study);
+  if (!is_plain_comparison(study, table) || !study.cost.rows.empty()) {
     json["table"] = table_json(table);
     json["run_curves"] = mean_curves(study.runs);
   }

@@ -50,7 +50,7 @@ struct Markup {
 constexpr Markup kMarkdown{markdown_text, "**{}**", "<ins>{}</ins>"};
 constexpr Markup kLatex{latex_text, R"(\textbf{{{}}})", R"(\underline{{{}}})"};
 
-/// The notes of all sets, and the sources and caveats of the published values.
+/// The notes of all sets and of the costs, and the sources and caveats of the published values.
 std::vector<std::string> table_notes(const Study& study) {
   std::vector<std::string> notes;
   std::map<std::string, std::set<std::string>> methods_by_source;
@@ -70,6 +70,7 @@ std::vector<std::string> table_notes(const Study& study) {
     notes.push_back(fmt::format("{}: {}", fmt::join(methods, ", "), source));
   }
   notes.insert(notes.end(), caveats.begin(), caveats.end());
+  notes.insert(notes.end(), study.cost.notes.begin(), study.cost.notes.end());
   return notes;
 }
 

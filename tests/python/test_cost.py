@@ -1,0 +1,87 @@
+"""The cost that results store for a Python adapter. with_diffusers.py compares a whole model's with torch's count."""
+
+import json
+import random
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+import torch
+from torch import Tensor, nn
+
+import oasis_vsr as ov
+from small_run import train, weights, write_test_set
+from support import shell
+
+pytestmark = pytest.mark.usefixtures("training_inputs")
+SELECT = "adapter.name=counted"
+FRAMES, TOKENS_PER_FRAME = 9, 45 * 80  # the token grid of 33 frames of 1280x720
+
+
+class FrameAttention(ov.Adapter):
+    """Has one head that attends within each frame. It draws random numbers, and caches a tensor of its first call."""
+
+    def __init__(self, _: Mapping[str, Any], dit: ov.DitSizes) -> None:
+        super().__init__()
+        self.down = nn.Parameter(torch.randn(dit.dim, 8) / 100)
+        self.scale: Tensor | None = None
+
+    def after_block(self, tokens: Tensor, block: int, grid: ov.TokenGrid) -> Tensor:
+        if self.scale is None:
+            self.scale = tokens.new_ones(())
+        noise = random.random() + torch.rand(()).item()
+        x = (tokens @ self.down)[:, :, None]
+        mixed = ov.attention(x, x, x, grid=grid, patterns="intra").mean(-1)
+        return tokens + self.scale * mixed * (noise if self.training else 1)
+
+
+def stored_cost(run: str = "run") -> Any:
+    return json.loads(Path(run, "evaluation/set.json").read_text())["cost"]
+
+
+def test_a_run_stores_the_cost_of_its_adapter_and_trains_as_without_counting() -> None:
+    sizes: list[ov.DitSizes] = []
+
+    def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
+        sizes.append(dit)
+        return FrameAttention(settings, dit)
+
+    ov.register_adapter("counted", make)
+    scored = write_test_set(), "train.validate_every=1"
+    train(*scored, "output=plain")
+    train(*scored, SELECT)
+    train(SELECT, "output=unscored")
+    assert weights() == weights("unscored")
+
+    plain, dim = stored_cost("plain"), sizes[0].dim
+    added = FRAMES * TOKENS_PER_FRAME * (dim * 8 + 2 * TOKENS_PER_FRAME * 8)
+    assert stored_cost() == {"parameters": plain["parameters"] + dim * 8, "macs": plain["macs"] + added, "problem": ""}
+    shell("oasis-eval --compare plain run --cost --json both.json")
+    assert all(method["seconds_per_frame"] > 0 for method in json.loads(Path("both.json").read_text())["costs"])
+
+
+def test_the_macs_are_unknown_if_a_hook_fails_on_meta_tensors() -> None:
+    class ReadsValues(FrameAttention):
+        def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+            return z_h / max(1, z_l.max().item())
+
+    ov.register_adapter("counted", ReadsValues)
+    train(SELECT, write_test_set(), "train.steps=1")
+    assert stored_cost()["macs"] is None
+    assert stored_cost()["parameters"] > 0
+    assert "run has no MACs: the adapter 'counted' fails on meta tensors" in shell("oasis-eval --compare run --cost")
+
+
+def test_layers_that_the_trained_instance_shares_are_not_counted() -> None:
+    shared = nn.Conv3d(3, 3, 1).requires_grad_(False)
+
+    def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
+        adapter = FrameAttention(settings, dit)
+        adapter.backbone = shared
+        return adapter
+
+    ov.register_adapter("counted", make)
+    train(SELECT, write_test_set(), "train.steps=1")
+    assert "share layers" in stored_cost()["problem"]
+    assert not shared.weight.is_meta
