@@ -1,6 +1,8 @@
 """Counts the operations of an adapter, for `oasis-eval --compare --cost`."""
 
+import logging
 from collections.abc import Sequence
+from typing import Any
 
 import torch
 from torch import Tensor
@@ -18,18 +20,28 @@ def _attention_flops(
     return 4 * batch * dim * pairs * heads // len(patterns)
 
 
+def _make_counter() -> Any:
+    """Imports torch's counter, without its warning that Triton is missing, and returns an instance."""
+    logger = logging.getLogger("torch.utils.flop_counter")
+    was_disabled, logger.disabled = logger.disabled, True
+    try:
+        from torch.utils.flop_counter import FlopCounterMode
+    finally:
+        logger.disabled = was_disabled
+    return FlopCounterMode(display=False, custom_mapping={torch.ops.oasis.attention: _attention_flops})
+
+
 @callback("count_adapter_macs(Tensor handle, int[] lq, int[] latent, int[] grid, int dim, int layers) -> float")
 def _count_adapter_macs(
     handle: Tensor, lq: list[int], latent: list[int], grid: list[int], dim: int, layers: int
 ) -> float:
     """Runs all hooks on meta tensors of these shapes. The instance stays on the meta device."""
-    from torch.utils.flop_counter import FlopCounterMode  # Most processes never need this import.
 
     def meta(*shape: int) -> Tensor:
         return torch.empty(shape, device="meta")
 
     instance, tokens = Instance.of(handle), TokenGrid(*grid)
-    counter = FlopCounterMode(display=False, custom_mapping={torch.ops.oasis.attention: _attention_flops})
+    counter = _make_counter()
     try:
         adapter = instance.module
         adapter.to("meta")
@@ -41,4 +53,4 @@ def _count_adapter_macs(
             adapter.after_step(meta(*latent), meta(*latent))
     except Exception as error:
         raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {error}") from error
-    return counter.get_total_flops() / 2
+    return float(counter.get_total_flops() / 2)
