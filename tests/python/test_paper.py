@@ -27,6 +27,10 @@ def test_the_example_goes_from_training_to_the_table() -> None:
     write_test_set()
     paper("train --config config.yaml --set train.steps=4 --set custom.size=64 --set adapter.name=mixer")
     assert read_safetensors(Path("run/model/adapter.safetensors"))["up.0"].any()
+    assert logged("loss/edges")[4] > 0
+    assert logged("loss/features")[4] > 0
+    paper("train --config config.yaml --set train.steps=1 --set custom.size=64 --out baseline")
+    assert logged("loss/features", "baseline") == {1: 0}
     paper("route --model run/model --videos clip.mkv --frames 5 --crop 64x64 --out routing")
     assert Path("routing/head_map.yaml").exists()
 
