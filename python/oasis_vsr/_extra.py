@@ -1,7 +1,7 @@
 """Carries the other values of a mapping item, such as a mask or a path, from the dataset to the losses."""
 
 import contextlib
-import pickle
+import io
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -47,13 +47,19 @@ def other_values(item: Any) -> Values:
     return _converted(item, _copy, "cannot become a tensor") if isinstance(item, Mapping) else {}
 
 
+def _to_bytes(value: Any) -> bytes:
+    file = io.BytesIO()
+    torch.save(value, file)  # Plain pickle cannot restore a tensor of uint16, such as a depth map.
+    return file.getvalue()
+
+
 def pickled(values: Values) -> Values:
     """Prepares values to leave a worker."""
-    return _converted(values, pickle.dumps, _STAYS_IN_WORKER)
+    return _converted(values, _to_bytes, _STAYS_IN_WORKER)
 
 
 def unpickled(values: Values) -> Values:
-    return _converted(values, pickle.loads, _STAYS_IN_WORKER)
+    return _converted(values, lambda data: torch.load(io.BytesIO(data), weights_only=False), _STAYS_IN_WORKER)
 
 
 def key_of_lq_clip(item: Any, hq: Tensor, scale: int) -> str | None:

@@ -295,7 +295,7 @@ def inputs_of(dataset: Any, *overrides: str) -> list[ov.LossInputs]:
 
 @pytest.mark.parametrize("workers", [0, 2])
 def test_the_other_values_of_an_item_reach_the_losses(workers: int) -> None:
-    reused = np.zeros((2, 3), np.int16)
+    reused = np.zeros((2, 3), np.uint16)
 
     def load(index: int) -> Any:
         reused[:] = 10 * index + np.arange(3)
@@ -306,7 +306,7 @@ def test_the_other_values_of_an_item_reach_the_losses(workers: int) -> None:
         indices = (2 * inputs.hq[:, 0, 0, 0, 0] + 2).short()
         assert list(inputs.extra) == ["flow", "weight", "path"]
         flow = 10 * indices.view(2, 1, 1) + torch.tensor([[2, 1, 0]] * 2).short()
-        torch.testing.assert_close(inputs.extra["flow"], flow)
+        torch.testing.assert_close(inputs.extra["flow"], flow.to(torch.uint16))
         torch.testing.assert_close(inputs.extra["weight"], indices.double())
         assert inputs.extra["path"] == [Path(str(index)) for index in indices.tolist()]
         assert inputs.first_frame == [0, 0]
