@@ -244,6 +244,17 @@ class Edited(Probe):
         return super().after_step(z_h, z_l) + 300 * z_l
 
 
+def test_an_edit_that_affects_only_outliers_is_refused() -> None:
+    class Clamped(Probe):
+        def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+            return super().after_step(z_h, z_l).clamp(-10, 10)  # The latents of real clips reach 16.
+
+    model = train(SELECT, "train.steps=1").model
+    ov.register_adapter("probe", Clamped)
+    with pytest.raises(ValueError, match="after_step differs"):
+        ov.load(model)
+
+
 def test_an_edited_adapter_is_refused_unless_that_is_allowed() -> None:
     model, lq = train(SELECT, "train.steps=1").model, torch.rand(5, 3, 16, 16)
     Path("run/script.py").touch()

@@ -93,6 +93,14 @@ at::Tensor fixed_input(at::IntArrayRef sizes, std::size_t channel_dim, double pe
   return (fixed_noise(sizes, 2 * stream) + fixed_noise(of_offsets, 2 * stream + 1)) * (peak / 2);
 }
 
+/// Returns a `fixed_input` in (-3, 3), in which about 1% of the values are multiplied by `factor`.
+/// Real latents and tokens have such outliers, and an edit such as a clamp affects only those.
+at::Tensor fixed_features(at::IntArrayRef sizes, std::size_t channel_dim, double factor,
+                          std::uint64_t stream) {
+  const at::Tensor values = fixed_input(sizes, channel_dim, 3, stream);
+  return at::where(fixed_noise(sizes, 100 + stream) > 0.98, values * factor, values);
+}
+
 /// Gives each value its random sign, and sums them in `kProjections` groups (a count sketch).
 at::Tensor sketch_of(const at::Tensor& values, const at::Tensor& signs) {
   const std::int64_t count = values.numel();
@@ -107,9 +115,9 @@ std::array<std::vector<double>, 3> sketch_hooks(Adapter& adapter, const ModelDes
   const TokenGrid grid{(frames + 3) / 4, height / 4, width / 4};
   const std::vector<std::int64_t> latent = {1, about.vae.z_dim, grid.frames, height / 2, width / 2};
   const at::Tensor lq = fixed_input({1, 3, frames, height, width}, 1, 1, 1).to(device),
-                   z_l = fixed_input(latent, 1, 3, 2).to(device),
-                   z_h = fixed_input(latent, 1, 3, 3).to(device),
-                   tokens = fixed_input({1, grid.count(), about.dit.dim}, 2, 3, 4).to(device),
+                   z_l = fixed_features(latent, 1, 8, 2).to(device),
+                   z_h = fixed_features(latent, 1, 8, 3).to(device),
+                   tokens = fixed_features({1, grid.count(), about.dit.dim}, 2, 32, 4).to(device),
                    latent_signs = fixed_noise(latent, 0).sign().to(device),
                    token_signs = fixed_noise(tokens.sizes(), 1).sign().to(device);
   // A hook may change its arguments in place, so it gets copies.
