@@ -149,8 +149,8 @@ void Trainer::Loop::note_adapter_edits(const TrainingState& saved) {
   if (comm_->rank() != 0) return;
   log::warn("the code of the adapter has changed since step {} was saved ({}). {}", saved.step,
             edit,
-            continues ? "Training continues with the edited code; if that is not intended, stop "
-                        "and restore it"
+            continues ? "Training continues with the edited code; if that is not intended, stop, "
+                        "restore the code, and delete the checkpoints after that step"
                       : "The finished run gets no new scores until that code is restored");
 }
 
