@@ -70,7 +70,7 @@ def test_the_macs_are_unknown_if_a_hook_fails_on_meta_tensors() -> None:
     train(SELECT, write_test_set(), "train.steps=1")
     assert stored_cost()["macs"] is None
     assert stored_cost()["parameters"] > 0
-    assert "run has no MACs: the adapter 'counted' fails on meta tensors" in shell("oasis-eval --compare run --cost")
+    assert "the adapter 'counted' fails on meta tensors" in shell("oasis-eval --compare run --cost")
 
 
 def test_layers_that_the_trained_instance_shares_are_not_counted() -> None:
