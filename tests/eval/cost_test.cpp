@@ -119,7 +119,8 @@ TEST_F(Costs, AreStoredByAnEvaluationWhichKeepsTheTimesOfKeptClips) {
   EXPECT_THAT(timing.device, EndsWith(", 1 thread"));
   EXPECT_EQ(timing.precision, "fp32");
   EXPECT_EQ(evaluate_with("psnr,ssim").clips.at(0).timing.seconds, timing.seconds);
-  EXPECT_EQ(evaluate_with("psnr --fresh --frames 0:2").clips.at(0).timing.frames, 0);
+  std::filesystem::remove_all(folder_ / "out");
+  EXPECT_EQ(evaluate_with("psnr --frames 0:2").clips.at(0).timing.frames, 0);
 }
 
 TEST(CountedCost, HasNoMacsWithACppAdapterOrAnEncoder) {
