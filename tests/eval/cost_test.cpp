@@ -132,16 +132,16 @@ TEST(CountedCost, HasNoMacsWithACppAdapterOrAnEncoder) {
   model::ModelDescription about = model::wan_1_3b_description();
   // Wan2.1's DiT has 1,418,996,800 parameters, and its VAE 126,892,531.
   about.encodes_lq = true;
-  const model::ModelCost with_encoder = model::count_cost(about, at::kCPU);
+  const model::ModelCost with_encoder = model::count_base_cost(about);
   EXPECT_EQ(with_encoder.parameters, 1'418'996'800 + 126'892'531);
   EXPECT_EQ(with_encoder.macs, std::nullopt);
 
   about.encodes_lq = false;
-  const model::ModelCost plain = model::count_cost(about, at::kCPU);
+  const model::ModelCost plain = model::count_base_cost(about);
   EXPECT_NEAR(plain.macs.value_or(0) / 1e12, 264, 0.5);  // docs/evaluation.md states this.
   about.adapter = "{name: counted}";
-  const model::ModelCost adapted = model::count_cost(about, at::kCPU);
-  EXPECT_EQ(adapted.parameters, plain.parameters.value_or(0) + 7);
+  const model::ModelCost adapted = model::count_adapter_cost(about, at::kCPU);
+  EXPECT_EQ(adapted.parameters, 7);
   EXPECT_EQ(adapted.macs, std::nullopt);
   EXPECT_THAT(adapted.problem, HasSubstr("C++ adapter"));
 }

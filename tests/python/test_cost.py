@@ -61,6 +61,32 @@ def test_a_run_stores_the_cost_of_its_adapter_and_trains_as_without_counting() -
     assert all(method["seconds_per_frame"] > 0 for method in json.loads(Path("both.json").read_text())["costs"])
 
 
+def test_the_instance_in_use_is_always_the_one_that_was_built_last(monkeypatch: pytest.MonkeyPatch) -> None:
+    built: list[ov.Adapter] = []
+    is_last: list[bool] = []
+
+    class Global(FrameAttention):
+        def __init__(self, settings: Mapping[str, Any], dit: ov.DitSizes) -> None:
+            super().__init__(settings, dit)
+            built.append(self)
+
+        def after_projector(self, z_l: Tensor, lq: Tensor) -> Tensor:
+            if self.training or torch.is_inference_mode_enabled():
+                is_last.append(self is built[-1])
+            return z_l
+
+    ov.register_adapter("counted", Global)
+    scored = write_test_set(), "train.validate_every=1"
+    train(*scored, SELECT)
+    train(*scored, "start=run/model", "output=second")
+    line = "script eval --model run --dataset set --metrics psnr --output x/evaluation"
+    monkeypatch.setattr("sys.argv", line.split())
+    with pytest.raises(SystemExit):
+        ov.main()
+    assert set(is_last) == {True}
+    assert stored_cost("x") == stored_cost("second") == stored_cost()
+
+
 def test_the_macs_are_unknown_if_a_hook_fails_on_meta_tensors() -> None:
     class ReadsValues(FrameAttention):
         def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:

@@ -397,6 +397,7 @@ RepeatedEvaluation::Scores RepeatedEvaluation::finish(const Round& round, const 
     return {.problem = joined.problem, .is_clip_at_fault = joined.is_clip_at_fault};
   }
   joined.evaluation.result.step = round.step;
+  add_adapter_cost(round.adapter_cost, joined.evaluation.result.cost);
   if (std::ranges::any_of(round.upscaled, [&](std::size_t i) { return &sets_[i] == &set; })) {
     const std::filesystem::path file = folder_of(round) / (set.name + ".json");
     keep_stored_scores(file, joined.evaluation.result);

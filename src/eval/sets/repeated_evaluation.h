@@ -58,6 +58,7 @@ class RepeatedEvaluation {
     std::vector<std::size_t> upscaled = {};
     int processes = 1;
     std::optional<std::int64_t> step = {};
+    model::ModelCost adapter_cost = {};  ///< which `combine` adds to that of the rest of the model
   };
 
   struct Scores {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/cuda_runtime.h"
-#include "model/oasis/model_cost.h"
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
@@ -30,11 +30,25 @@ std::string cpu_model_name() {
 
 }  // namespace
 
-MethodCost count_method_cost(const infer::Models& models) {
+MethodCost count_base_cost(const infer::Models& models) {
   const auto* about = models.size() == 1 ? model::description_of(*models.front()) : nullptr;
   if (about == nullptr) return {.problem = "only single OASIS models are counted"};
-  model::ModelCost cost = model::count_cost(*about, models.front()->device());
+  model::ModelCost cost = model::count_base_cost(*about);
   return {cost.parameters, cost.macs, std::move(cost.problem)};
+}
+
+model::ModelCost count_stored_adapter(const model::ModelFolder& folder, c10::Device device) {
+  if (!model::runs_own_adapter(folder)) return {};
+  return model::count_adapter_cost(model::read_model_description(folder), device);
+}
+
+void add_adapter_cost(const model::ModelCost& adapter, MethodCost& cost) {
+  const auto add = [](auto& sum, const auto& term) {
+    sum = sum && term ? std::optional(*sum + *term) : std::nullopt;
+  };
+  add(cost.parameters, adapter.parameters);
+  add(cost.macs, adapter.macs);
+  if (cost.problem.empty()) cost.problem = adapter.problem;
 }
 
 std::string describe_timed_device(c10::Device device) {

@@ -134,6 +134,7 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
   const auto folders = infer::find_models(model_.name);
   const infer::SceneSettings& scene = model_.scene;
   identity_.adapter = model::summarise_adapter(folders, loading.device);
+  adapter_cost_ = count_stored_adapter(folders.front(), loading.device);
   models_ = infer::open_models(folders, loading);
   inspect_models();
   identity_.settings = catalogue::SettingsHash(folders);
@@ -159,6 +160,12 @@ SetUpscaler::SetUpscaler(std::unique_ptr<model::ClipModel> model, ModelSettings 
   models_.push_back(std::move(model));
   inspect_models();
   identity_.text = evaluation_.method;
+}
+
+MethodCost SetUpscaler::count_cost() const {
+  MethodCost cost = count_base_cost(models_);
+  add_adapter_cost(adapter_cost_, cost);
+  return cost;
 }
 
 void SetUpscaler::inspect_models() {

@@ -85,7 +85,8 @@ class SetUpscaler {
   const infer::ModelRecord& identity() const { return identity_; }
   /// Returns the training step of a model that was loaded by its name, if it records one.
   std::optional<std::int64_t> step() const { return step_; }
-  MethodCost count_cost() const { return count_method_cost(models_); }
+  /// Includes the adapter only if the model was loaded by its name.
+  MethodCost count_cost() const;
 
  private:
   /// Sets `scale_` and `full_size_` from the loaded `models_`. Both constructors call it.
@@ -105,6 +106,7 @@ class SetUpscaler {
   std::int64_t scale_ = 0;
   infer::ModelRecord identity_;
   std::optional<std::int64_t> step_;
+  model::ModelCost adapter_cost_;
 };
 
 }  // namespace oasis::eval

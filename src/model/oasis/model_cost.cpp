@@ -1,6 +1,7 @@
 #include "model/oasis/model_cost.h"
 
 #include <exception>
+#include <functional>
 
 #include "model/oasis/adapter.h"
 #include "model/oasis/adapter_summary.h"
@@ -36,41 +37,45 @@ double macs_without_adapter(const ModelDescription& about) {
   return macs.project + macs.dit.total() + macs.decode;
 }
 
-double macs_of_adapter(AdapterProbe& probe, const ModelDescription& about, c10::Device device) {
-  double macs = 0;
-  probe.use([&](Adapter& adapter) {
-    auto* countable = dynamic_cast<CountableAdapter*>(&adapter);
-    if (countable == nullptr) throw Error("the operations of a C++ adapter are not counted");
-    // Counting would ruin layers that the adapter in use has too.
-    if (probe.shares_tensors_with(AdapterProbe(about, device))) {
-      throw Error("the instances of its adapter share layers: build new ones for each");
-    }
-    macs = countable->count_macs(about, kCostClip);
-  });
-  return macs;
-}
-
-}  // namespace
-
-ModelCost count_cost(const ModelDescription& about, c10::Device device) {
-  ModelCost cost;
+/// Returns what `count` has found before it fails. A user's adapter or attention pattern may fail
+/// here and still work on the test set.
+ModelCost cost_as_far_as_known(const std::function<void(ModelCost&)>& count) {
+  ModelCost cost{std::nullopt, std::nullopt};
   try {
-    std::int64_t parameters = parameters_without_adapter(about);
-    std::optional<AdapterProbe> probe;
-    if (!about.adapter.empty() && about.decoder->uses_latent()) {
-      probe.emplace(about, device).use([&parameters](const Adapter& adapter) {
-        for (const at::Tensor& parameter : adapter.parameters()) parameters += parameter.numel();
-      });
-    }
-    cost.parameters = parameters;
-    const double macs = macs_without_adapter(about);
-    cost.macs = macs + (probe ? macs_of_adapter(*probe, about, device) : 0);
+    count(cost);
   } catch (const std::exception& error) {
-    // A user's adapter or attention pattern may fail here and still work on the test set.
     const std::string text = error.what();
     cost.problem = text.substr(0, text.find('\n'));
   }
   return cost;
+}
+
+}  // namespace
+
+ModelCost count_base_cost(const ModelDescription& about) {
+  return cost_as_far_as_known([&about](ModelCost& cost) {
+    cost.parameters = parameters_without_adapter(about);
+    cost.macs = macs_without_adapter(about);
+  });
+}
+
+ModelCost count_adapter_cost(const ModelDescription& about, c10::Device device) {
+  if (about.adapter.empty() || !about.decoder->uses_latent()) return {};
+  return cost_as_far_as_known([&](ModelCost& cost) {
+    AdapterProbe probe(about, device);
+    probe.use([&](Adapter& adapter) {
+      std::int64_t parameters = 0;
+      for (const at::Tensor& parameter : adapter.parameters()) parameters += parameter.numel();
+      cost.parameters = parameters;
+      auto* countable = dynamic_cast<CountableAdapter*>(&adapter);
+      if (countable == nullptr) throw Error("the operations of a C++ adapter are not counted");
+      // Counting would ruin layers that later instances have too.
+      if (probe.shares_tensors_with(AdapterProbe(about, device))) {
+        throw Error("the instances of its adapter share layers: build new ones for each");
+      }
+      cost.macs = countable->count_macs(about, kCostClip);
+    });
+  });
 }
 
 }  // namespace oasis::model

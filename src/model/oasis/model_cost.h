@@ -23,14 +23,19 @@ class CountableAdapter {
   virtual double count_macs(const ModelDescription& about, const ClipExtent& lq) = 0;
 };
 
+/// The default is the cost of nothing.
 struct ModelCost {
-  std::optional<std::int64_t> parameters = {};  ///< of the parts that run in inference
-  std::optional<double> macs = {};              ///< for `kCostClip`, without tiles or chunks
-  std::string problem = {};                     ///< why one of the two is unknown
+  std::optional<std::int64_t> parameters = 0;
+  std::optional<double> macs = 0;  ///< for `kCostClip`, without tiles or chunks
+  std::string problem = {};        ///< why one of the two is unknown
 };
 
-/// Counts from the description alone. An adapter is built again for this, so the one in use is not
-/// touched. The default random generators of the CPU and of `device` keep their states.
-ModelCost count_cost(const ModelDescription& about, c10::Device device);
+/// Counts the parts that run in inference, except the adapter.
+ModelCost count_base_cost(const ModelDescription& about);
+
+/// Counts the adapter, if there is one, on instances of its own. Call this before the model is
+/// loaded, since a user's code may refer to the most recently built instance. The default random
+/// generators of the CPU and of `device` keep their states.
+ModelCost count_adapter_cost(const ModelDescription& about, c10::Device device);
 
 }  // namespace oasis::model

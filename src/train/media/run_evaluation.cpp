@@ -23,6 +23,7 @@
 #include "core/terminal.h"
 #include "core/uncounted_work.h"
 #include "eval/metric_failure.h"
+#include "eval/sets/set_cost.h"
 #include "model/bicubic/bicubic_model.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
@@ -30,6 +31,7 @@
 #include "train/media/scoring_ranks.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
+#include "train/start_model.h"
 #include "train/training_plan.h"
 #include "trainable/run_record.h"
 #include "trainable/stored_run.h"
@@ -175,6 +177,9 @@ void RunEvaluation::prepare(const TrainConfig& config, c10::Device device, int w
   loading_.allow_edited_adapter = true;  // The trainer warns of an edit since the start model.
   needs_ = config.kind->evaluation_needs(config, loading_, world);
   if (needs_.outline) plan(needs_.outline);
+  if (has_adapter_ && comm_.rank() == 0) {
+    adapter_cost_ = model::count_adapter_cost(describe_start(config, config), device);
+  }
 }
 
 void RunEvaluation::try_to_take_part(const std::function<void()>& work) {
@@ -249,8 +254,13 @@ void RunEvaluation::score_start(const std::filesystem::path& start) {
     const model::ModelFolder folder = catalogue::model_at(has_start ? start : found);
     return family_of(folder).open(folder, loading_);
   };
+  const model::ModelCost of_trained = std::exchange(
+      adapter_cost_, has_start
+                         ? eval::count_stored_adapter(catalogue::model_at(start), loading_.device)
+                         : model::ModelCost());
   plan(load);
   of_start = score(load, 0, {});
+  adapter_cost_ = of_trained;
 }
 
 std::span<const EvaluatedSet> RunEvaluation::reported_sets() const {
@@ -390,8 +400,10 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
           bicubic, step);
   if (results) {
     for (const auto& scored : *results) has_new_bicubic_.insert(scored.first);
-    Evaluator::Round round{
-        .name = fmt::format("step {}", step), .sets = unscored_sets(record, step), .step = step};
+    Evaluator::Round round{.name = fmt::format("step {}", step),
+                           .sets = unscored_sets(record, step),
+                           .step = step,
+                           .adapter_cost = adapter_cost_};
     // An adapter's code may have been edited since this step was first scored. Only the clips from
     // that time show the model that was trained. A metric may have been edited, too.
     for (const std::size_t i : round.sets) {

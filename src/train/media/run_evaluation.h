@@ -102,6 +102,7 @@ class RunEvaluation final : public TestSets {
   std::set<std::size_t> has_new_bicubic_;  ///< the sets on which this process has scored bicubic
   model::LoadOptions loading_;
   EvaluationNeeds needs_;
+  model::ModelCost adapter_cost_;  ///< of the model that is scored next; only rank 0 counts it
   std::optional<Evaluator::Plan> plan_;  ///< empty until `plan` has been called
 };
 
