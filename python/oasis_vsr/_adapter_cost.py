@@ -52,5 +52,6 @@ def _count_adapter_macs(
                 adapter.after_block(meta(1, tokens.frames * tokens.rows * tokens.cols, dim), block, tokens)
             adapter.after_step(meta(*latent), meta(*latent))
     except Exception as error:
-        raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {error}") from error
+        reason = str(error).split(". ")[0]  # For `nonzero`, torch goes on to advise a setting that would miscount.
+        raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {reason}") from error
     return float(counter.get_total_flops() / 2)
