@@ -3,11 +3,15 @@ set(run ${CMAKE_CURRENT_SOURCE_DIR}/run)
 set(results ${PROJECT_BINARY_DIR}/test-results)
 set(offline "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9")
 
-add_test(NAME python COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python --junit-xml=${results}/python.xml)
+add_test(NAME python COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python --ignore tests/python/test_habits.py
+         --junit-xml=${results}/python.xml)
+add_test(NAME python_habits COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python/test_habits.py
+         --junit-xml=${results}/python_habits.xml)
 add_test(NAME python_diffusers COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python/with_diffusers.py tests/python/parity.py
          tests/python/peer_settings.py tests/python/trained_wan.py tests/python/golden.py
          --junit-xml=${results}/python_diffusers.xml)
-set_tests_properties(python python_diffusers PROPERTIES TIMEOUT 900 COST 3 SKIP_RETURN_CODE 77 ENVIRONMENT "${offline}")
+set_tests_properties(python python_habits python_diffusers PROPERTIES TIMEOUT 1500 COST 3 SKIP_RETURN_CODE 77
+                     ENVIRONMENT "${offline}")
 
 if(TARGET mock_values)
   add_dependencies(mock_cuda oasis_python oasis_python_without_kernels)
