@@ -21,7 +21,7 @@ class ScoringRanks : public SavedRuns {
     expect(0, "mv run/evaluation shared && sed -i 's/\"test_sets\"/\"dropped\"/' " + kStep2 +
                   "/state.json && " + command);
     EXPECT_THAT(said(), ::testing::HasSubstr("step 2: set: psnr_rgb"));
-    expect(0, "diff -r -x '*.mkv' shared run/evaluation");
+    expect(0, R"(diff -r -x '*.mkv' -I '"seconds":' shared run/evaluation)");
   }
 
   static inline const std::string kOptions =
