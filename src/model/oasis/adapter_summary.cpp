@@ -1,6 +1,7 @@
 #include "model/oasis/adapter_summary.h"
 
 #include <ATen/ATen.h>
+#include <c10/core/DeviceGuard.h>
 #include <c10/core/InferenceMode.h>
 #include <c10/core/impl/LocalDispatchKeySet.h>
 #include <fmt/format.h>
@@ -216,6 +217,7 @@ std::optional<AdapterSummary> stored_summary(const ModelFolder& model, const std
 AdapterProbe::AdapterProbe(ModelDescription about, c10::Device device, std::uint64_t seed)
     : about_(std::move(about)), device_(device), seed_(seed) {
   const c10::InferenceMode ordinary_tensors(false);
+  const c10::DeviceGuard on_device(device_);
   const BorrowedGenerators generators(device_, seed_);
   try {
     // `make_adapter` adds the defaults of new settings to its argument. With the meta device it
@@ -234,6 +236,7 @@ void AdapterProbe::use(const std::function<void(Adapter&)>& work) {
   const c10::impl::ExcludeDispatchKeyGuard no_autocast(c10::autocast_dispatch_keyset);
   const FullFloat32 no_tf32(true);
   const UncountedWork not_training;
+  const c10::DeviceGuard on_device(device_);
   const BorrowedGenerators generators(device_, seed_);
   work(*adapter_);
 }
