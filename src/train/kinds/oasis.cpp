@@ -78,7 +78,7 @@ StepPrediction framewise_pass(TrainableOasis& model, const MicroBatch& batch, Pa
     return decoder.to_frames(model.restore(crop));
   };
   if (crop_first && equivariance > 0 && batch.updates_model) {
-    const at::Tensor of_crop = restore(shifted_crop(batch.lq, batch.model_draws));
+    at::Tensor of_crop = restore(shifted_crop(batch.lq, batch.model_draws));
     restore = [of_crop](const at::Tensor& /*crop*/) { return of_crop; };
   }
   StepPrediction pass = paper_pass(model, batch, {false, with.target_latent});
