@@ -26,13 +26,16 @@ endfunction()
 #   TENSORS       the folder uses ATen, and gets its precompiled header
 #   GLUE          it only directs work that is done elsewhere, and compiles faster at -O1,
 #   EXCEPT FILE   apart from these files with loops over pixels or weights, named without .cpp
+#   MEDIA PATH    further subfolders and files that need FFmpeg or OpenCV, as media/ does
 function(oasis_library name)
-  cmake_parse_arguments(arg "TENSORS;GLUE" "" "DEPS;PRIVATE_DEPS;EXCEPT" ${ARGN})
+  cmake_parse_arguments(arg "TENSORS;GLUE" "" "DEPS;PRIVATE_DEPS;EXCEPT;MEDIA" ${ARGN})
   set(folder ${PROJECT_SOURCE_DIR}/src/${name})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/src/${name}/(no_)?cuda/")
   if(NOT OASIS_WITH_MEDIA)
-    list(FILTER sources EXCLUDE REGEX "/src/${name}/media/")
+    foreach(path media/ ${arg_MEDIA})
+      list(FILTER sources EXCLUDE REGEX "/src/${name}/${path}")
+    endforeach()
     list(FILTER arg_EXCEPT EXCLUDE REGEX "^media/")
   endif()
   # Files for one instruction set define the same macros, and use no tensors.

@@ -90,11 +90,9 @@ block()
     set(OASIS_WITH_CUDA OFF)
   endif()
   oasis_library(train TENSORS GLUE DEPS oasis_convert oasis_data oasis_routing oasis_metrics oasis_losses oasis_flow oasis_catalogue oasis_model oasis_nn oasis_checkpoint oasis_config
-                oasis_report oasis_core ${train_deps} PRIVATE_DEPS nlohmann_json::nlohmann_json ${train_libraries})
+                oasis_report oasis_core ${train_deps} PRIVATE_DEPS nlohmann_json::nlohmann_json ${train_libraries}
+                MEDIA evaluation/ packing/ preparation/ samples/ start_run.cpp)
 endblock()
-if(NOT OASIS_WITH_MEDIA) # it calls train/media
-  set_source_files_properties(train/start_run.cpp PROPERTIES HEADER_FILE_ONLY ON)
-endif()
 target_compile_definitions(oasis_train PRIVATE USE_C10D_GLOO)
 foreach(header algorithm common/error context rendezvous/store transport/device) # that ProcessGroupGloo.hpp includes
   file(CONFIGURE OUTPUT gloo_headers/gloo/${header}.h CONTENT "#include \"train/distributed/gloo_declarations.h\"\n")

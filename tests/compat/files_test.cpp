@@ -14,7 +14,7 @@
 #include "oasis/eval/results_file.h"
 #include "released.h"
 #include "routing/media/route.h"
-#include "train/media/whole_clips.h"
+#include "train/packing/whole_clips.h"
 #include "train/train_config.h"
 
 namespace oasis::compat {

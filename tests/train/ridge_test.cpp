@@ -8,7 +8,7 @@
 #include "oasis/core/error.h"
 #include "tiny_training.h"
 #ifdef OASIS_WITH_MEDIA
-#include "train/media/start_folder.h"
+#include "train/preparation/start_folder.h"
 #endif
 
 namespace oasis::train {

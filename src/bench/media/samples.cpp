@@ -8,7 +8,7 @@
 #include "bench/benchmarks.h"
 #include "core/on_threads.h"
 #include "core/worker_thread.h"
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::bench {
 

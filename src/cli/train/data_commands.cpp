@@ -15,8 +15,8 @@
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "train/media/own_samples.h"
-#include "train/media/training_samples.h"
+#include "train/samples/own_samples.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::cli {
 namespace {

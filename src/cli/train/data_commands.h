@@ -6,7 +6,7 @@
 
 #include "cli/common_options.h"
 #include "oasis/data/sample_source.h"
-#include "train/media/whole_clips.h"
+#include "train/packing/whole_clips.h"
 #include "train/train_config.h"
 
 namespace oasis::cli {

@@ -4,11 +4,9 @@
 #include "core/threads.h"
 #include "data/packed_samples.h"
 #include "train/end_run.h"
+#include "train/evaluation/run_evaluation.h"
 #include "train/kinds/run_kind.h"
 #include "train/loader_plan.h"
-#include "train/media/held_out_clips.h"
-#include "train/media/run_evaluation.h"
-#include "train/media/training_samples.h"
 #include "train/memory_plan.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
@@ -18,6 +16,8 @@
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
+#include "train/samples/held_out_clips.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "adapters_fixture.h"
 #include "core/gpu_memory.h"
-#include "train/media/start_check.h"
+#include "train/preparation/start_check.h"
 #include "train/run/training_log.h"
 
 namespace oasis::train::testing {

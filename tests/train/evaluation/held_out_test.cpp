@@ -12,9 +12,9 @@
 #include "data/packed_samples.h"
 #include "support/error_of.h"
 #include "test_set.h"
-#include "train/media/held_out_clips.h"
-#include "train/media/training_samples.h"
-#include "train/media/whole_clips.h"
+#include "train/packing/whole_clips.h"
+#include "train/samples/held_out_clips.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::train {
 namespace {

@@ -1,5 +1,5 @@
 // Several ranks share the clips of an evaluation. Of the test set's two clips, rank 1 gets "b".
-#include "train/media/scoring_ranks.h"
+#include "train/evaluation/scoring_ranks.h"
 
 #include "../saved_runs_fixture.h"
 #include "test_set.h"

@@ -5,7 +5,7 @@
 #include "../saved_runs_fixture.h"
 #include "eval/compare/run_differences.h"
 #include "oasis/train/trainer.h"
-#include "train/media/data_identity.h"
+#include "train/samples/data_identity.h"
 #include "trainable/run_record.h"
 
 namespace oasis::train {

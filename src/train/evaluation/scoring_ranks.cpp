@@ -1,4 +1,4 @@
-#include "train/media/scoring_ranks.h"
+#include "train/evaluation/scoring_ranks.h"
 
 #include <algorithm>
 

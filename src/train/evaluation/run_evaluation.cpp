@@ -1,4 +1,4 @@
-#include "train/media/run_evaluation.h"
+#include "train/evaluation/run_evaluation.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,8 +27,8 @@
 #include "model/bicubic/bicubic_model.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
+#include "train/evaluation/scoring_ranks.h"
 #include "train/kinds/run_kind.h"
-#include "train/media/scoring_ranks.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
 #include "train/start_model.h"

@@ -1,4 +1,4 @@
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 
 #include <ATen/Functions.h>
 #include <fmt/format.h>
@@ -35,13 +35,13 @@
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
 #include "train/loader_plan.h"
-#include "train/media/data_identity.h"
-#include "train/media/held_out_clips.h"
-#include "train/media/held_out_packs.h"
-#include "train/media/pack_warnings.h"
+#include "train/packing/pack_warnings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
 #include "train/sample_draws.h"
+#include "train/samples/data_identity.h"
+#include "train/samples/held_out_clips.h"
+#include "train/samples/held_out_packs.h"
 #include "trainable/saved_state.h"
 #include "trainable/stored_run.h"
 

@@ -1,4 +1,4 @@
-#include "train/media/rank_device.h"
+#include "train/distributed/rank_device.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "train/media/latent_image.h"
+#include "train/evaluation/latent_image.h"
 
 #include <ATen/ATen.h>
 

@@ -1,4 +1,4 @@
-#include "train/media/own_samples.h"
+#include "train/samples/own_samples.h"
 
 #include <ATen/ATen.h>
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/kinds/run_kind.h"
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::train {
 namespace {

@@ -1,4 +1,4 @@
-#include "train/media/validation_clips.h"
+#include "train/evaluation/validation_clips.h"
 
 #include <ATen/ATen.h>
 #include <fmt/format.h>
@@ -24,10 +24,10 @@
 #include "oasis/core/log.h"
 #include "oasis/metrics/ewarp.h"
 #include "routing/media/pictures.h"
+#include "train/evaluation/latent_image.h"
 #include "train/kinds/run_kind.h"
-#include "train/media/latent_image.h"
-#include "train/media/training_samples.h"
 #include "train/run/failure_of.h"
+#include "train/samples/training_samples.h"
 #include "train/sharpness.h"
 #include "trainable/trainable_oasis.h"
 

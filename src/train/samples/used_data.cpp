@@ -1,4 +1,4 @@
-#include "train/media/used_data.h"
+#include "train/samples/used_data.h"
 
 #include <c10/util/ScopeExit.h>
 
@@ -11,8 +11,8 @@
 #include "data/media/clip_search.h"
 #include "data/packed_samples.h"
 #include "oasis/core/error.h"
-#include "train/media/training_samples.h"
-#include "train/media/validation_clips.h"
+#include "train/evaluation/validation_clips.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::train {
 

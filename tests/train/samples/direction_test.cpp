@@ -8,7 +8,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "support/folder_test.h"
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::train {
 namespace {

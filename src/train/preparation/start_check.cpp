@@ -1,4 +1,4 @@
-#include "train/media/start_check.h"
+#include "train/preparation/start_check.h"
 
 #include <ATen/ATen.h>
 #include <ATen/CPUGeneratorImpl.h>
@@ -11,8 +11,8 @@
 #include "model/oasis/network.h"
 #include "oasis/core/log.h"
 #include "train/kinds/run_kind.h"
-#include "train/media/start_folder.h"
 #include "train/precision.h"
+#include "train/preparation/start_folder.h"
 #include "train/sharpness.h"
 #include "train/start_model.h"
 

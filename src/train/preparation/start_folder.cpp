@@ -1,4 +1,4 @@
-#include "train/media/start_folder.h"
+#include "train/preparation/start_folder.h"
 
 #include <ATen/core/grad_mode.h>
 #include <fmt/format.h>
@@ -25,12 +25,12 @@
 #include "routing/media/pictures.h"
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
-#include "train/media/own_samples.h"
-#include "train/media/training_samples.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
+#include "train/samples/own_samples.h"
+#include "train/samples/training_samples.h"
 #include "train/start_model.h"
 
 namespace oasis::train {

@@ -11,7 +11,7 @@
 #include "oasis/core/error.h"
 #include "support/error_of.h"
 #include "support/files.h"
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::train {
 namespace {

@@ -1,4 +1,4 @@
-#include "train/media/data_identity.h"
+#include "train/samples/data_identity.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

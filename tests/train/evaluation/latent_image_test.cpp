@@ -1,6 +1,6 @@
 #ifdef OASIS_WITH_MEDIA
 
-#include "train/media/latent_image.h"
+#include "train/evaluation/latent_image.h"
 
 #include <gtest/gtest.h>
 #include <torch/types.h>

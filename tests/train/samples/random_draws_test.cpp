@@ -11,7 +11,7 @@
 #include "../small_run.h"
 #include "data/packed_samples.h"
 #include "train/loop/objective.h"
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 
 namespace oasis::train::testing {
 namespace {

@@ -1,4 +1,4 @@
-#include "train/media/held_out_clips.h"
+#include "train/samples/held_out_clips.h"
 
 #include <fmt/format.h>
 
@@ -15,7 +15,7 @@
 #include "eval/sets/test_set.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
-#include "train/media/training_samples.h"
+#include "train/samples/training_samples.h"
 #include "trainable/stored_run.h"
 
 namespace oasis::train {

@@ -1,4 +1,4 @@
-#include "train/media/pack_warnings.h"
+#include "train/packing/pack_warnings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

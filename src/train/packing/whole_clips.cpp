@@ -1,4 +1,4 @@
-#include "train/media/whole_clips.h"
+#include "train/packing/whole_clips.h"
 
 #include <fmt/format.h>
 
@@ -31,8 +31,8 @@
 #include "oasis/core/version.h"
 #include "oasis/media/video_reader.h"
 #include "oasis/media/video_writer.h"
-#include "train/media/training_samples.h"
 #include "train/run/failure_of.h"
+#include "train/samples/training_samples.h"
 #include "trainable/saved_state.h"
 
 namespace oasis::train {

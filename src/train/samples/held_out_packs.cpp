@@ -1,4 +1,4 @@
-#include "train/media/held_out_packs.h"
+#include "train/samples/held_out_packs.h"
 
 #include <fmt/format.h>
 
@@ -22,8 +22,8 @@
 #include "data/packed_samples.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
-#include "train/media/held_out_clips.h"
 #include "train/run/failure_of.h"
+#include "train/samples/held_out_clips.h"
 
 namespace oasis::train {
 namespace {
