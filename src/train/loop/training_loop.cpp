@@ -28,59 +28,32 @@ double logged_loss(const TrainConfig& config, std::int64_t step) {
   return loss;
 }
 
+LogRow logged_row(const TrainConfig& config, std::int64_t step) {
+  LogRow row;
+  for (const auto& [name, curve] : read_curves(config.output)) {
+    for (const auto& [logged, value] : curve) {
+      if (logged == step) row[name] = value;
+    }
+  }
+  return row;
+}
+
 }  // namespace
 
 TrainingResult Trainer::Loop::run() try {
   begin();
-  const bool missed_callback = on_step_ && state_.step > 0 && lacks_scores();
-  TrainingResult result{state_.step, state_.skipped, run_missed_validation()};
-  const bool stops = missed_callback && !lacks_scores() && missed_callback_stops();
-  std::optional<double> last_loss;
-  for (bool last = stops || state_.step >= config_.steps; !last && result.signal == 0;) {
+  finish_resumed_step();
+  while (!is_last_step_ && !was_stopped()) {
     const StepResult outcome = take_step();
-    const std::int64_t step = state_.step;
-    reporter_.add_step(step, outcome);
-    checkpointer_.judge(step, outcome.finite, outcome.gain_db);
-
-    int signal = outcome.signal;
-    const auto save_if_due = [&] {
-      const bool ends = last || signal != 0;
-      if (has_unsaved_steps_ && checkpointer_.is_due(step, ends || outcome.save_requested)) {
-        save(/*is_last=*/ends);
-      }
-    };
-    const auto score = [&] {
-      if (signal != 0) return;
-      signal = validator_.validate(training_, reporter_, step, checkpointer_.may_save());
-      if (signal != 0 || !validator_.has_test_sets()) return;
-      save_if_due();  // Evaluating the test sets takes long.
-      signal = evaluate();
-    };
-    last = step == config_.steps;
-    if (last) await_finite_gradient();
-    const bool is_scored = validator_.is_due(step);
-    if (is_scored) score();
-    if (signal != 0) save_if_due();  // The callback may fail.
-    // If a signal has cut the scores short, the resumed run calls the callback.
-    const bool defers_callback = on_step_ && signal != 0 && lacks_scores();
-    if (!defers_callback && callback_stops(outcome.row) && !last) {
-      last = true;
-      await_finite_gradient();
-      if (!is_scored) score();
-    }
+    reporter_.add_step(state_.step, outcome);
+    checkpointer_.judge(state_.step, outcome.finite, outcome.gain_db);
+    if (state_.step == config_.steps) end_with_this_step();
+    if (validator_.is_due(state_.step)) validate();
+    if (on_step_) run_callback(outcome.row);
     save_if_due();
-
-    if (outcome.row.contains("loss")) last_loss = outcome.row.at("loss");
-    if (!last_loss) last_loss = logged_loss(config_, step);
-    result = {.step = step, .skipped = state_.skipped, .last_loss = *last_loss};
-    if (!has_unsaved_steps_) {
-      result.signal = signal;
-      const bool ends_here = last && signal == 0;
-      if (has_moved_model_ && !ends_here) training_.result_check().after_save(training_.model());
-    }
+    check_saved_model();
   }
-  end(/*was_stopped=*/result.signal != 0);
-  return result;
+  return end();
 } catch (const SharedFailure& failure) {
   save_after_failure();
   std::rethrow_exception(failure.cause);
@@ -171,13 +144,31 @@ void Trainer::Loop::begin() {
   reporter_.set_paused(false);
 }
 
-// A resumed run repeats a validation that was interrupted, even if no step is left to train.
+void Trainer::Loop::finish_resumed_step() {
+  is_last_step_ = state_.step >= config_.steps;
+  const bool missed_callback = on_step_ && state_.step > 0 && lacks_scores();
+  signal_ = run_missed_validation();
+  if (!missed_callback || lacks_scores()) return;
+  const LogRow row = comm_->rank() == 0 ? logged_row(config_, state_.step) : LogRow();
+  if (callback_stops(broadcast_row(row, *comm_))) is_last_step_ = true;
+  save_requested_ = true;  // in case the callback has changed the model
+  save_if_due();
+}
+
 int Trainer::Loop::run_missed_validation() {
   if (state_.step == 0 || resumed_edited_adapter_ || !validator_.is_due(state_.step)) return 0;
   if (!validator_.is_missing(state_.step)) return evaluate();
   const int signal = validator_.validate(training_, reporter_, state_.step, /*may_save=*/true);
   record_scores();
   return signal != 0 ? signal : evaluate();
+}
+
+void Trainer::Loop::validate() {
+  if (signal_ != 0) return;
+  signal_ = validator_.validate(training_, reporter_, state_.step, checkpointer_.may_save());
+  if (signal_ != 0 || !validator_.has_test_sets()) return;
+  save_if_due();  // Evaluating the test sets takes long.
+  signal_ = evaluate();
 }
 
 int Trainer::Loop::evaluate() {
@@ -194,20 +185,6 @@ bool Trainer::Loop::lacks_scores() const {
   const std::int64_t step = state_.step;
   return validator_.is_due(step) &&
          (validator_.is_missing(step) || validator_.lacks_evaluation(step));
-}
-
-bool Trainer::Loop::missed_callback_stops() {
-  LogRow row;
-  if (comm_->rank() == 0) {
-    for (const auto& [name, curve] : read_curves(config_.output)) {
-      for (const auto& [step, value] : curve) {
-        if (step == state_.step) row[name] = value;
-      }
-    }
-  }
-  const bool stops = callback_stops(broadcast_row(row, *comm_));
-  if (has_unsaved_steps_) save(/*is_last=*/stops || state_.step >= config_.steps);
-  return stops;
 }
 
 void Trainer::Loop::record_scores() {
@@ -227,17 +204,31 @@ StepResult Trainer::Loop::take_step() {
   has_moved_model_ = has_moved_model_ || outcome.moved_model;
   state_.skipped += outcome.finite ? 0 : 1;
   state_.seconds += outcome.seconds;
+  signal_ = outcome.signal;
+  save_requested_ = outcome.save_requested;
+  if (outcome.row.contains("loss")) last_loss_ = outcome.row.at("loss");
   return outcome;
 }
 
-void Trainer::Loop::await_finite_gradient() {
+void Trainer::Loop::end_with_this_step() {
+  is_last_step_ = true;
   while (!checkpointer_.may_save()) {
     checkpointer_.judge(state_.step, training_.has_finite_gradient(state_.step), std::nullopt);
   }
 }
 
+void Trainer::Loop::run_callback(const LogRow& row) {
+  if (signal_ != 0) {
+    save_if_due();  // The callback may fail.
+    // If the signal has cut the scores short, the resumed run calls the callback.
+    if (lacks_scores()) return;
+  }
+  if (!callback_stops(row) || is_last_step_) return;
+  end_with_this_step();
+  if (!validator_.is_due(state_.step)) validate();
+}
+
 bool Trainer::Loop::callback_stops(LogRow row) {
-  if (!on_step_) return false;
   if (validator_.is_due(state_.step)) row.merge(broadcast_row(reporter_.scores(), *comm_));
   const auto on_any_rank = [this](bool holds) {
     return std::ranges::count(comm_->all_gather(holds ? 1 : 0), 1) > 0;
@@ -269,10 +260,11 @@ bool Trainer::Loop::keeps_result() {
   return comm_->all_gather(is_there ? 1 : 0).front() == 1;
 }
 
-void Trainer::Loop::end(bool was_stopped) {
+TrainingResult Trainer::Loop::end() {
+  if (has_stepped_ && !last_loss_) last_loss_ = logged_loss(config_, state_.step);
   reporter_.finish();
   training_.stop_loader();
-  if (was_stopped) {
+  if (was_stopped()) {
     checkpointer_.confirm_stop(state_.step);
   } else if (!keeps_result() &&
              !write_model(config_.output / "model", training_, checkpointer_, config_, *comm_,
@@ -282,20 +274,33 @@ void Trainer::Loop::end(bool was_stopped) {
         "--resume auto");
   }
   if (comm_->rank() == 0) record_end(config_.output, state_.step);
-  if (!was_stopped) training_.result_check().at_end(training_.model());
+  if (!was_stopped()) training_.result_check().at_end(training_.model());
+  return {.step = state_.step,
+          .skipped = state_.skipped,
+          .signal = signal_,
+          .last_loss = last_loss_.value_or(0)};
 }
 
-void Trainer::Loop::save(bool is_last) {
+void Trainer::Loop::save_if_due() {
+  const bool ends = is_last_step_ || signal_ != 0;
+  if (!has_unsaved_steps_ || !checkpointer_.is_due(state_.step, ends || save_requested_)) return;
   reporter_.flush();
   state_.adapter_summaries = training_.summarise_adapter();
-  checkpointer_.save(validator_.recorded_in(state_), training_.shard(), is_last);
+  checkpointer_.save(validator_.recorded_in(state_), training_.shard(), /*is_last=*/ends);
   has_unsaved_steps_ = false;
+}
+
+void Trainer::Loop::check_saved_model() {
+  const bool is_finished = is_last_step_ && signal_ == 0;  // `end` checks the finished model.
+  if (has_unsaved_steps_ || !has_moved_model_ || is_finished) return;
+  training_.result_check().after_save(training_.model());
 }
 
 void Trainer::Loop::save_after_failure() {
   if (!has_unsaved_steps_ || !checkpointer_.may_save()) return;
   reporter_.finish();
-  save(/*is_last=*/true);
+  is_last_step_ = true;
+  save_if_due();
   const std::string problem = failure_of([&] { checkpointer_.confirm_stop(state_.step); });
   if (!problem.empty()) log::warn("{}", problem);
 }

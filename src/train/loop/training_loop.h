@@ -34,31 +34,41 @@ class Trainer::Loop {
   /// Warns if the adapter's code was edited since `saved`, and records that in the run's settings.
   void note_adapter_edits(const TrainingState& saved);
   void begin();
-  /// After a resume, runs any validation or evaluation that was due at the resumed step but did not
-  /// finish. Returns the number of a signal that arrived meanwhile, or 0.
+  /// After a resume, runs the validation, evaluation and callback that the resumed step did not
+  /// finish, even if no step is left to train.
+  void finish_resumed_step();
+  /// Returns the number of a signal that arrived meanwhile, or 0.
   int run_missed_validation();
+  /// Scores the validation clips and then the test sets, unless a signal arrives first.
+  void validate();
   /// Evaluates the test sets that have no score for the current step. Returns the number of a
   /// signal that arrived meanwhile, or 0.
   int evaluate();
   /// Whether a validation or evaluation is due at the current step, and has not finished.
   bool lacks_scores() const;
-  /// Runs the callback of the resumed step, which had to wait for that step's scores. Returns
-  /// whether it asked to stop.
-  bool missed_callback_stops();
   /// Adds the latest scores to this step's checkpoint, if it has one.
   void record_scores();
   StepResult take_step();
-  /// A run may end only with weights that give a finite gradient. If the last step had none, this
-  /// tries further batches until one has, or throws `oasis::Error` because the run has diverged.
-  void await_finite_gradient();
+  /// Makes the current step the last one. A run may end only with weights that give a finite
+  /// gradient. If this step had none, further batches are tried until one has, or `oasis::Error` is
+  /// thrown because the run has diverged.
+  void end_with_this_step();
+  /// Runs the user's callback. If it asks to stop, the current step is scored as the last one.
+  void run_callback(const LogRow& row);
   /// Runs the user's callback with the step's `row` and scores, and returns whether it asked to
   /// stop on any rank.
   bool callback_stops(LogRow row);
   /// Whether `model/` can stay as it is: no step was trained, and the folder already holds the
   /// intact model of the current step.
   bool keeps_result();
-  void end(bool was_stopped);
-  void save(bool is_last);
+  /// A signal stops the run only once the step is saved, which requires a finite gradient.
+  bool was_stopped() const { return signal_ != 0 && !has_unsaved_steps_; }
+  TrainingResult end();
+  /// Saves a checkpoint every `train.save_every` steps, on request, after a signal, and at the last
+  /// step. No other function saves one.
+  void save_if_due();
+  /// If the current step was saved, checks that the saved model behaves like the trained one.
+  void check_saved_model();
   /// Saves the last finished step, unless it is already saved or had no finite gradient.
   void save_after_failure();
 
@@ -73,6 +83,10 @@ class Trainer::Loop {
   /// If set, the resumed step cannot be scored, because other code has trained it.
   bool resumed_edited_adapter_ = false;
   bool has_unsaved_steps_ = false;
+  bool is_last_step_ = false;
+  bool save_requested_ = false;      ///< for the current step
+  int signal_ = 0;                   ///< one that any rank has received by the current step, or 0
+  std::optional<double> last_loss_;  ///< of the latest step of this process that has one
   /// Whether this process has run a step, and whether it has updated the model with a learning rate
   /// above 0. Steps from before a resume do not count.
   bool has_stepped_ = false, has_moved_model_ = false;
