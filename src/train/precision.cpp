@@ -3,7 +3,6 @@
 #include "core/precision.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
-#include "trainable/stored_run.h"
 
 namespace oasis::train {
 namespace {
@@ -14,9 +13,9 @@ std::string native_precision(c10::Device device) {
 
 }  // namespace
 
-std::string training_precision(const TrainConfig& config, c10::Device device) {
+std::string training_precision(const TrainConfig& config, const StoredRun& run,
+                               c10::Device device) {
   if (config.precision != "auto") return config.precision;
-  const StoredRun run(config.output);
   return run.state ? run.state->precision : native_precision(device);
 }
 

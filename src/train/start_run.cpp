@@ -78,6 +78,7 @@ void adopt_workers(TrainConfig& config, const data::SampleSource& source, const 
 Trainer make_trainer(RunSession& session, const StartOptions& options,
                      const Extensions& extensions) {
   const TrainConfig& config = session.config;
+  const StoredRun& stored = session.stored;
   const Placement& placement = session.placement;
   RankGroup& ranks = session.ranks;
   const bool dry_run = options.dry_run;
@@ -87,7 +88,7 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
                 "this configuration, then train with data.train=FOLDER");
   }
   require_divisible_batch(config, placement.world);
-  if (!dry_run) require_same_run(config, /*reports=*/placement.rank == 0);
+  if (!dry_run) require_same_run(config, stored, /*reports=*/placement.rank == 0);
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;
   TrainConfig prepared = config;
@@ -97,11 +98,11 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
   std::shared_ptr<RunEvaluation> evaluation;
   ranks.rank_0_first([&] {
     if (config.evaluation) {
-      evaluation = std::make_shared<RunEvaluation>(config, ranks.host_collectives());
+      evaluation = std::make_shared<RunEvaluation>(config, stored, ranks.host_collectives());
     }
     resume_layout(prepared);
-    resume_held_out(prepared);
-    prepared.degradation_hash = check_degradation(config, warn);
+    resume_held_out(prepared, stored);
+    prepared.degradation_hash = check_degradation(config, stored, warn);
     prepared.degradation_settings = config::degradation_settings(config.degradation);
     source = source_of(prepared, extensions, warn);
   });
@@ -116,8 +117,8 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
   adopt_workers(prepared, *source, warn);
   warn_of_idle_steps(config, warn);
   const c10::Device device = device_of_rank(options.device, placement);
-  if (!dry_run) keep_finished_settings(prepared);
-  prepared.precision = training_precision(prepared, device);
+  if (!dry_run) keep_finished_settings(prepared, stored);
+  prepared.precision = training_precision(prepared, stored, device);
   set_tf32_for(prepared.precision);
   if (placement.rank == 0) describe_precision(config, prepared.precision, device);
   config.kind->check(prepared, device, placement.world);
@@ -128,13 +129,14 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
       return fit_projector(run, source, samples, device);
     };
     const auto route_heads = [&](const TrainConfig& run, std::int64_t samples) {
-      return prepare_head_map(run, source, samples, device, placement.rank == 0, warn);
+      return prepare_head_map(run, stored, source, samples, device, placement.rank == 0, warn);
     };
     std::filesystem::path start;
     // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
     ranks.rank_0_first([&] {
       start = config.kind->prepare_start(
-          prepared, {fit, route_heads, warn, options.advises ? warn : ignore, placement.rank == 0});
+          prepared,
+          {stored, fit, route_heads, warn, options.advises ? warn : ignore, placement.rank == 0});
       // Only a new run scores its start model.
       if (!CheckpointFolder(config.output).steps().empty()) start.clear();
       validation = make_validation(prepared, device, placement.rank, warn, start);
@@ -143,9 +145,9 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
   } else if (config.head_map == "start" && !describe_start(config).head_map) {
     prepared.head_map = "all_global";  // the map that training will find costs less
   }
-  return {std::move(prepared),       std::move(source),     device,
-          ranks.collectives(device), std::move(validation), extensions,
-          std::move(evaluation)};
+  return {stored,     std::move(prepared),       std::move(source),
+          device,     ranks.collectives(device), std::move(validation),
+          extensions, std::move(evaluation)};
 }
 
 }  // namespace
@@ -153,13 +155,15 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
 Trainer start_run(RunSession& session, const StartOptions& options, const Extensions& extensions) {
   TrainConfig& config = session.config;
   refuse_output_among_data(config);
+  session.open_output(options.dry_run);
   if (session.leads() && !options.dry_run) {
-    session.lock.emplace(config.output);
     refuse_foreign_folders(config);
     refuse_finished_model(config.output);
   }
   if (options.check) options.check();
-  if (!options.dry_run) keep_stored_checkpoints(config, options.overrides, session.leads());
+  if (!options.dry_run) {
+    keep_stored_checkpoints(config, session.stored, options.overrides, session.leads());
+  }
   return make_trainer(session, options, extensions);
 }
 
@@ -169,7 +173,7 @@ Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::str
           load_config_of_rank(config, overrides, device, extensions))) {
   session_->ranks.run([&] {
     loop_ = start_run(*session_, {device, overrides}, extensions).loop_;
-    if (const std::string changes = changes_after_the_end(session_->config);
+    if (const std::string changes = changes_after_the_end(session_->config, session_->stored);
         !changes.empty() && session_->leads()) {
       log::warn("no step is left to train, so the changed settings are ignored ({})", changes);
     }

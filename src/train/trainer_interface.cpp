@@ -9,15 +9,23 @@
 
 namespace oasis::train {
 
-Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
+Trainer::Trainer(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                  c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
-                 const Extensions& extensions, std::shared_ptr<TestSets> test_sets) {
-  config.precision = training_precision(config, device);
+                 const Extensions& extensions, std::shared_ptr<TestSets> test_sets)
+    : Trainer(StoredRun(config.output), config, std::move(source), device, std::move(comm),
+              std::move(validation), extensions, std::move(test_sets)) {}
+
+Trainer::Trainer(const StoredRun& stored, TrainConfig config,
+                 std::shared_ptr<const data::SampleSource> source, c10::Device device,
+                 std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions,
+                 std::shared_ptr<TestSets> test_sets) {
+  config.precision = training_precision(config, stored, device);
   set_tf32_for(config.precision);
   config.supplied.losses = extensions.losses != nullptr;
   plan_loader(config, device, *comm);
-  loop_ = std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
-                                 std::move(validation), extensions, std::move(test_sets));
+  loop_ =
+      std::make_unique<Loop>(stored, std::move(config), std::move(source), device, std::move(comm),
+                             std::move(validation), extensions, std::move(test_sets));
 }
 
 Trainer::Trainer(Trainer&& other) noexcept = default;

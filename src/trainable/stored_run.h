@@ -14,6 +14,8 @@ namespace oasis::train {
 
 /// What a run's folder says about the run. Constructing it reads no weights and throws nothing.
 struct StoredRun {
+  /// A run that has stored nothing.
+  StoredRun() = default;
   /// Ignores the checkpoints from before `least_step`.
   explicit StoredRun(std::filesystem::path folder, std::int64_t least_step = 0);
   /// Ignores the checkpoints from before the run last ended, since its results are of later steps.

@@ -24,6 +24,7 @@ struct DryRun;
 struct RunScores;
 struct RunSession;
 struct StepTimes;
+struct StoredRun;
 struct TrainConfig;
 struct ValidationResult;
 
@@ -139,10 +140,16 @@ class Trainer {
   /// Builds a trainer from a parsed configuration, and loads the model and the networks that the
   /// losses need. `validation` may be empty. The samples come from `source`, and
   /// `extensions.samples` is ignored.
-  Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
-          std::shared_ptr<Comm> comm,
+  Trainer(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
+          c10::Device device, std::shared_ptr<Comm> comm,
           std::function<ValidationResult(TrainableModel&, std::int64_t)> validation,
           const Extensions& extensions = {}, std::shared_ptr<TestSets> test_sets = {});
+  /// The same for a caller that has already read the output folder into `stored`.
+  Trainer(const StoredRun& stored, TrainConfig config,
+          std::shared_ptr<const data::SampleSource> source, c10::Device device,
+          std::shared_ptr<Comm> comm,
+          std::function<ValidationResult(TrainableModel&, std::int64_t)> validation,
+          const Extensions& extensions, std::shared_ptr<TestSets> test_sets);
   /// Times a few training steps without saving anything.
   DryRun dry_run();
   /// Return the validation scores and step times. Call both on rank 0, after `run`.

@@ -96,8 +96,9 @@ std::string how_to_continue(const train::TrainConfig& config) {
   return is_finished ? "it has finished, so " + how_to_extend(config) : "resume with --resume auto";
 }
 
-void report_nothing_trained(const train::TrainConfig& config, std::int64_t step) {
-  const std::string changes = train::changes_after_the_end(config);
+void report_nothing_trained(const train::TrainConfig& config, const train::StoredRun& run,
+                            std::int64_t step) {
+  const std::string changes = train::changes_after_the_end(config, run);
   log::write(changes.empty() ? log::Level::info : log::Level::warn,
              fmt::format("nothing was trained{}: {} is already at step {}. To train it further, {}",
                          changes.empty() ? "" : " with the changed settings (" + changes + ")",

@@ -2,6 +2,7 @@
 
 #include "train/run/advice.h"
 #include "train/train_config.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::cli {
 
@@ -14,6 +15,7 @@ std::string how_to_continue(const train::TrainConfig& config);
 
 /// Says that the run was resumed at its last `step`. That is a warning if its settings have
 /// changed.
-void report_nothing_trained(const train::TrainConfig& config, std::int64_t step);
+void report_nothing_trained(const train::TrainConfig& config, const train::StoredRun& run,
+                            std::int64_t step);
 
 }  // namespace oasis::cli

@@ -40,7 +40,7 @@ std::optional<train::RunResult> result_at(const train::TrainConfig& config,
 }
 
 /// Describes what the output folder already holds. Null means that a value is unknown.
-nlohmann::json describe_output(const train::TrainConfig& config) {
+nlohmann::json describe_output(const train::TrainConfig& config, const train::StoredRun& stored) {
   const auto checkpoints = train::CheckpointFolder(config.output).steps();
   const auto model_step = train::step_of_model(config.output / "model");
   const auto step = std::max(model_step.value_or(0), checkpoints.empty() ? 0 : checkpoints.back());
@@ -49,7 +49,7 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
   nlohmann::json keys, start_changed;
   if (step == 0) keys = nlohmann::json::array();
   if (step > 0 && run.record.config) keys = train::changed_keys(run, config);
-  if (!checkpoints.empty() && config.evaluation) train::note_new_test_clips(config, keys);
+  if (!checkpoints.empty() && config.evaluation) train::note_new_test_clips(config, stored, keys);
   const auto start = run.record.start.value_or(train::ModelIdentity());
   const std::optional<bool> changed = step == 0 ? false : has_start_changed(config, start);
   if (changed) start_changed = *changed;
@@ -59,7 +59,7 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
                            : "new"},
       {"step", step},
       {"checkpoints", checkpoints},
-      {"conflict", train::failure_of([&] { require_same_run(config, /*reports=*/false); })},
+      {"conflict", train::failure_of([&] { require_same_run(config, stored, /*reports=*/false); })},
       {"changed_keys", keys},
       {"start_changed", start_changed},
       {"result", finished ? train::result_json(result_at(config, run, step)) : nlohmann::json()}};
@@ -67,20 +67,20 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
 
 }  // namespace
 
-nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes,
-                        const train::Extensions& extensions) {
+nlohmann::json plan_run(train::TrainConfig config, const train::StoredRun& stored,
+                        c10::Device device, int processes, const train::Extensions& extensions) {
   const auto evaluation =
-      config.evaluation ? std::make_unique<train::RunEvaluation>(config) : nullptr;
+      config.evaluation ? std::make_unique<train::RunEvaluation>(config, stored) : nullptr;
   require_divisible_batch(config, processes);
   refuse_output_among_data(config);
   if (!extensions.samples && data::packed_shards(config.data.train).empty()) make_pipeline(config);
-  config.precision = training_precision(config, device);
+  config.precision = training_precision(config, stored, device);
   size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
   const auto [trained, make_upscaler] =
       config.kind->report_plan(config, device, processes, extensions);
   if (evaluation) evaluation->prepare(config, device, processes);
   if (evaluation && make_upscaler) evaluation->plan(make_upscaler);
-  nlohmann::json plan = describe_output(config);
+  nlohmann::json plan = describe_output(config, stored);
   plan["steps"] = config.steps;
   plan["untimed_steps"] = untimed_steps(config, processes);
   plan["disk_bytes"] = report_disk_need(config, optimizer_bytes(trained, config, 1),

@@ -42,6 +42,7 @@
 #include "train/extensions.h"
 #include "train/kinds/run_kind.h"
 #include "train/loop/training_loop.h"
+#include "train/precision.h"
 #include "train/preparation/start_check.h"
 #include "train/preparation/start_folder.h"
 #include "train/run/failure_of.h"
@@ -342,8 +343,9 @@ int train_model(const TrainOptions& options, train::RunSession& session,
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
   if (leads && !trainer.times().has_trained &&
-      (finished_before == result.step || !train::changes_after_the_end(config).empty())) {
-    report_nothing_trained(config, result.step);
+      (finished_before == result.step ||
+       !train::changes_after_the_end(config, session.stored).empty())) {
+    report_nothing_trained(config, session.stored, result.step);
     return 0;
   }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
@@ -464,8 +466,10 @@ int run_train(int argc, char** argv, const train::Extensions& extensions,
   }
   check_report(options->json, config);
   if (options->plan) {
-    train::keep_stored_checkpoints(config, options->overrides, /*reports=*/true);
-    auto plan = plan_run(config, parse_device(options->device), options->processes, extensions);
+    const train::StoredRun stored(config.output);
+    train::keep_stored_checkpoints(config, stored, options->overrides, /*reports=*/true);
+    auto plan =
+        plan_run(config, stored, parse_device(options->device), options->processes, extensions);
     if (options->list_data) plan["data"] = train::describe_used_data(config);
     if (options->json.wanted) write_json(train::json_line(plan), options->json.file);
     return 0;
@@ -503,8 +507,10 @@ int run_train(int argc, char** argv, const train::Extensions& extensions,
     set_tf32_for(config.precision);
     train::TrainConfig original = config;
     original.start = train::original_start(config);
+    const c10::Device device = parse_device(options->device);
+    original.precision = training_precision(config, train::StoredRun(config.output), device);
     const auto fit = train::fit_projector(original, train::source_of(original, extensions),
-                                          options->ridge, parse_device(options->device));
+                                          options->ridge, device);
     print_fit(original, options->ridge, fit, options->json);
     return 0;
   }

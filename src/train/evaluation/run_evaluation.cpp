@@ -42,10 +42,10 @@ namespace {
 using EvaluatedSet = eval::RepeatedEvaluation::Set;
 
 /// Whether the newest checkpoint of the run has no score on a test set with this identity.
-std::function<bool(const std::string&)> is_new_to_run(const std::filesystem::path& output) {
+std::function<bool(const std::string&)> is_new_to_run(const StoredRun& run) {
   std::set<std::string> scored;
-  if (const auto state = StoredRun(output).state) {
-    const ValidationRecord record = state->validation.value_or(ValidationRecord());
+  if (run.state) {
+    const ValidationRecord record = run.state->validation.value_or(ValidationRecord());
     for (const auto& [name, history] : record.test_sets) {
       if (history.latest) scored.insert(history.latest->set.identity);
     }
@@ -54,7 +54,8 @@ std::function<bool(const std::string&)> is_new_to_run(const std::filesystem::pat
 }
 
 /// Only rank 0, which `leads`, checks the clips.
-std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& config, bool leads) {
+std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& config,
+                                                         const StoredRun& run, bool leads) {
   eval::ModelEvaluation job;
   job.model.scene.color_fix = "none";  // the default of oasis-eval
   job.datasets = config.evaluation->datasets;
@@ -62,7 +63,7 @@ std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& conf
   job.check_content = leads && config.data.check_content.value_or(true);
   return std::make_unique<eval::RepeatedEvaluation>(
       job, evaluation_options(*config.evaluation),
-      leads ? is_new_to_run(config.output) : [](const std::string&) { return false; });
+      leads ? is_new_to_run(run) : [](const std::string&) { return false; });
 }
 
 /// Returns a score's name, "SET/METRIC", as `train.best_metric` spells it.
@@ -143,16 +144,16 @@ eval::EvaluationOptions evaluation_options(const EvaluationConfig& config) {
   return options;
 }
 
-RunEvaluation::RunEvaluation(const TrainConfig& config, Comm comm)
+RunEvaluation::RunEvaluation(const TrainConfig& config, const StoredRun& run, Comm comm)
     : output_(config.output),
       best_metric_(config.best.set_score),
       has_adapter_(!config.adapter.empty()),
       comm_(std::move(comm)) {
   if (comm_.rank() != 0) {
-    try_to_take_part([&] { evaluator_ = make_evaluator(config, /*leads=*/false); });
+    try_to_take_part([&] { evaluator_ = make_evaluator(config, run, /*leads=*/false); });
     return;
   }
-  evaluator_ = make_evaluator(config, /*leads=*/true);
+  evaluator_ = make_evaluator(config, run, /*leads=*/true);
   std::vector<std::string> names;
   for (const EvaluatedSet& set : reported_sets()) {
     if (set.name.find_first_of(",\"\n") != std::string::npos) {

@@ -17,6 +17,7 @@
 #include "train/distributed/comm.h"
 #include "train/loop/test_sets.h"
 #include "train/train_config.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 
@@ -46,7 +47,7 @@ class RunEvaluation final : public TestSets {
   /// `oasis::Error` if a test set or a metric's weights are unusable, or if `train.best_metric`
   /// names a score that the evaluation does not compute. Another rank only warns, and then leaves
   /// its clips to the others.
-  explicit RunEvaluation(const TrainConfig& config, Comm comm = {});
+  RunEvaluation(const TrainConfig& config, const StoredRun& run, Comm comm = {});
 
   /// Sets the device for evaluation. Also calls `plan`, if the kind of run can estimate the
   /// memory that training will hold between its steps. All ranks must call this before the run's

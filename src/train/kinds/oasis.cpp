@@ -279,7 +279,7 @@ void OasisRun::copy_fitted_start(TrainConfig config, const StartTools& tools) co
     }
     prepare_projector(config, tools, is_new);
   }
-  keep_start(config);
+  keep_start(config, tools.stored);
   config.start = own_start_path(config.output, config.start);
   if (is_new || only_in_copy) prepare_projector(config, tools, is_new);
 }

@@ -25,7 +25,7 @@ std::filesystem::path RunKind::prepare_start(TrainConfig& config, const StartToo
   if (config.start.empty()) return {};
   if (tools.leads) {
     const ModelWriting hashes_once({});
-    keep_start(config);
+    keep_start(config, tools.stored);
   }
   return std::exchange(config.start, own_start_path(config.output, config.start));
 }

@@ -25,6 +25,7 @@ struct PassResults {
 
 /// The functions through which a kind completes its start model from the training samples.
 struct StartTools {
+  const StoredRun& stored;
   std::function<RidgeFit(const TrainConfig&, std::int64_t samples)> fit_projector;
   /// Returns the name or file of the run's head map, and routes the heads first if necessary.
   std::function<std::string(const TrainConfig&, std::int64_t samples)> find_head_map;

@@ -7,17 +7,17 @@
 #include "model/user_code.h"
 #include "oasis/core/log.h"
 #include "train/start_model.h"
-#include "trainable/stored_run.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 
-AdapterRecord::AdapterRecord(const TrainConfig& config, c10::Device device, bool leads)
+AdapterRecord::AdapterRecord(const TrainConfig& config, const StoredRun& run, c10::Device device,
+                             bool leads)
     : config_(config) {
   if (!leads || config.adapter.empty()) return;
   model::ModelDescription about = describe_start(config, config);
   summariser_.emplace(about, device);
-  const std::optional<TrainingState> saved = StoredRun(config.output).state;
+  const std::optional<TrainingState>& saved = run.state;
   if (!saved) {
     warn_of_edited_adapter(catalogue::folder_at(config.start), device, model::WeightsChoice::raw);
   } else if (!saved->adapter_summaries.empty() && !summariser_->shares_tensors()) {

@@ -7,7 +7,7 @@
 #include "model/oasis/adapter_summary.h"
 #include "train/adamw.h"
 #include "train/train_config.h"
-#include "trainable/saved_state.h"
+#include "trainable/stored_run.h"
 
 namespace oasis::train {
 
@@ -20,7 +20,7 @@ class AdapterRecord {
  public:
   /// Set `leads` on one rank only, which computes the summaries. In a run without a checkpoint, it
   /// warns if the start model's adapter was edited.
-  AdapterRecord(const TrainConfig& config, c10::Device device, bool leads);
+  AdapterRecord(const TrainConfig& config, const StoredRun& run, c10::Device device, bool leads);
 
   /// Takes the size of the fixed input from the batch `lq`.
   void set_sample(const at::Tensor& lq);

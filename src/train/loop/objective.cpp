@@ -75,14 +75,14 @@ void require_shape_of_target(const StepPrediction& pass, bool needs_video) {
 }  // namespace
 
 Objective::Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
-                     const std::optional<TrainingPlan>& plan, bool warns)
+                     const std::optional<TrainingPlan>& plan, bool warns, const StoredRun& run)
     : config_(config),
       device_(device),
       checks_graph_(warns),
       term_check_(warns && extensions.losses ? std::optional(LossTermCheck()) : std::nullopt),
       loss_(config.loss, device, precision_from(config.precision, device),
             make_custom_losses(extensions, config, device)),
-      adapter_record_(config, device, /*leads=*/warns),
+      adapter_record_(config, run, device, /*leads=*/warns),
       result_check_(config, device, extensions, /*is_active=*/warns),
       trained_(config.kind->make_model(config, device, result_check_.observed_extensions())) {
   loss_.set_velocity(trained_.velocity);

@@ -22,7 +22,7 @@ class Objective {
   /// Builds the model and its losses. `plan` is the result of `RunKind::plan_step`.
   /// Set `warns` on one rank only, which then checks the user's code for mistakes.
   Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
-            const std::optional<TrainingPlan>& plan, bool warns = false);
+            const std::optional<TrainingPlan>& plan, bool warns = false, const StoredRun& run = {});
 
   TrainableModel& model() const { return *trained_.model; }
   oasis::model::Adapter* adapter() const { return trained_.adapter; }

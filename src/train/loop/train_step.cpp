@@ -29,13 +29,14 @@ constexpr const char* kLossBufferPrefix = "loss_buffer.";
 }  // namespace
 
 TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
-                     c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions)
+                     c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions,
+                     const StoredRun& run)
     : config_(config),
       source_(std::move(source)),
       device_(device),
       comm_(std::move(comm)),
       early_plan_(config.kind->plan_step(config, device, *comm_)),
-      objective_(config, device, extensions, early_plan_, /*warns=*/comm_->rank() == 0),
+      objective_(config, device, extensions, early_plan_, /*warns=*/comm_->rank() == 0, run),
       composition_(parameters_, extensions, !objective_.custom_terms().empty(),
                    /*warns=*/comm_->rank() == 0, objective_.bases()) {
   require_divisible_batch(config, comm_->world());

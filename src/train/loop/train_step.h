@@ -33,7 +33,8 @@ struct StepResult {
 class TrainStep {
  public:
   TrainStep(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
-            c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions);
+            c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions,
+            const StoredRun& run = {});
 
   TrainableModel& model() const { return objective_.model(); }
   oasis::model::Adapter* adapter() const { return objective_.adapter(); }

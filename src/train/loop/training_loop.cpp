@@ -59,13 +59,14 @@ TrainingResult Trainer::Loop::run() try {
   std::rethrow_exception(failure.cause);
 }
 
-Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
-                    c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
-                    const Extensions& extensions, std::shared_ptr<TestSets> test_sets)
+Trainer::Loop::Loop(const StoredRun& stored, TrainConfig config,
+                    std::shared_ptr<const data::SampleSource> source, c10::Device device,
+                    std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions,
+                    std::shared_ptr<TestSets> test_sets)
     : config_(std::move(config)),
       comm_(std::move(comm)),
       on_step_(extensions.on_step),
-      training_(config_, std::move(source), device, comm_, extensions),
+      training_(config_, std::move(source), device, comm_, extensions, stored),
       validator_(config_, *comm_, checkpointer_, std::move(validation), std::move(test_sets)) {
   // Record which model the run starts from. `start` can be a checkpoint here only in a dry run,
   // which saves nothing and so needs no record.

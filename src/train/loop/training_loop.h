@@ -20,7 +20,8 @@ struct DryRun {
 /// step, log, validate and save.
 class Trainer::Loop {
  public:
-  Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
+  Loop(const StoredRun& stored, TrainConfig config,
+       std::shared_ptr<const data::SampleSource> source, c10::Device device,
        std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions,
        std::shared_ptr<TestSets> test_sets);
 

@@ -95,7 +95,7 @@ nlohmann::json check_start(const TrainConfig& config, const Extensions& extensio
   }
   const at::NoGradGuard no_grad;
   const std::vector<at::Tensor> crops = textured_crops(config, extensions);
-  const std::string precision = training_precision(config, device);
+  const std::string precision = training_precision(config, StoredRun(config.output), device);
   set_tf32_for(precision);
   log::info("checking {} on {} in {}", config.start.string(), device.str(), precision);
   const model::LoadOptions options{device, precision_from(precision, device)};

@@ -25,7 +25,6 @@
 #include "routing/media/pictures.h"
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
-#include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
@@ -55,8 +54,8 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   for (const auto& [name, hash] : start.card.files) {
     if (!name.starts_with("projector")) verified_file(start, name);
   }
-  const auto encoder = model::load_encoder(
-      config.start, about, {device, precision_from(training_precision(config, device), device)});
+  const auto encoder =
+      model::load_encoder(config.start, about, {device, precision_from(config.precision, device)});
   RidgeRegression regression;
   for_each_sample(std::move(source), 0, samples, config.data.threads, "fitting the projector",
                   [&](const data::TrainingSample& sample) {
@@ -147,7 +146,7 @@ bool routes_through_user_code(const TrainConfig& config) {
 
 }  // namespace
 
-std::string prepare_head_map(const TrainConfig& config,
+std::string prepare_head_map(const TrainConfig& config, const StoredRun& run,
                              std::shared_ptr<const data::SampleSource> source, std::int64_t samples,
                              c10::Device device, bool leads, const Warn& warn) {
   const model::ModelDescription about = describe_start(config);
@@ -157,7 +156,7 @@ std::string prepare_head_map(const TrainConfig& config,
   options.rho = {config.rho.value_or(kDefaultRho)};
   if (std::filesystem::exists(file) && !(leads && routes_through_user_code(config)) &&
       nn::read_head_map(file, about.dit.layers, about.dit.num_heads).rho == options.rho.front()) {
-    auto changes = changes_of_weights(config);
+    auto changes = changes_of_weights(config, run);
     std::erase_if(changes, [](const config::Change& change) {
       const std::string& key = change.key;
       return key != "routing_samples" && !key.starts_with("data.train") && key != "data.frames" &&

@@ -11,6 +11,7 @@
 #include "train/ridge.h"
 #include "train/run/run_warnings.h"
 #include "train/train_config.h"
+#include "trainable/stored_run.h"
 
 // What a model lacks that was just converted: made of training samples.
 
@@ -36,7 +37,7 @@ std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
 /// another share of global heads, `routing::route` finds a map on some of the training videos
 /// (packed samples or photos, if there are no videos). Its files are kept in `<output>/routing`,
 /// map and picture also in the output folder, where a resumed run finds them again.
-std::string prepare_head_map(const TrainConfig& config,
+std::string prepare_head_map(const TrainConfig& config, const StoredRun& run,
                              std::shared_ptr<const data::SampleSource> source, std::int64_t samples,
                              c10::Device device, bool leads, const Warn& warn);
 

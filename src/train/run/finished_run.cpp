@@ -41,8 +41,7 @@ bool has_result(const std::filesystem::path& output, std::int64_t step) {
   return is_intact;
 }
 
-void keep_finished_settings(TrainConfig& config) {
-  const StoredRun run(config.output);
+void keep_finished_settings(TrainConfig& config, const StoredRun& run) {
   if (!has_no_step_left(run, config)) return;
   if (run.state->config == config.text && run.state->adapter == config.adapter) return;
   TrainingState saved;
@@ -64,9 +63,9 @@ void keep_finished_settings(TrainConfig& config) {
   });
 }
 
-std::string changes_after_the_end(const TrainConfig& config) {
-  if (!has_no_step_left(StoredRun(config.output), config)) return {};
-  auto found = changes_of_weights(config);
+std::string changes_after_the_end(const TrainConfig& config, const StoredRun& run) {
+  if (!has_no_step_left(run, config)) return {};
+  auto found = changes_of_weights(config, run);
   std::erase_if(found, [&config](const config::Change& change) {
     const bool follows_steps = change.key == "optimizer.schedule_steps" &&
                                config.optimizer.rate.total_steps == config.steps;

@@ -178,10 +178,9 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
   return changed;
 }
 
-void keep_start(const TrainConfig& config) {
+void keep_start(const TrainConfig& config, const StoredRun& run) {
   const fs::path folder = config.output / kOwnStart;
   const fs::path copy = own_start_path(config.output, config.start);
-  const StoredRun run(config.output);
   const bool resumes = !CheckpointFolder(config.output).steps().empty();
   if (source_name(config.start) == source_name(copy)) {
     const fs::path changed = changed_file(copy, config.output);

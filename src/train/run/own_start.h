@@ -4,6 +4,7 @@
 
 #include "train/train_config.h"
 #include "trainable/run_origin.h"
+#include "trainable/stored_run.h"
 
 // A run keeps a copy of its start model in `<output>/start`, so that it no longer depends on the
 // original.
@@ -28,6 +29,6 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
 /// checkpoints keeps its existing copy. Call this only while holding the `OutputLock`, and after
 /// `require_same_run`. Throws `oasis::Error` if a weight file has changed since the run began, or
 /// if the folder holds files that the run did not create.
-void keep_start(const TrainConfig& config);
+void keep_start(const TrainConfig& config, const StoredRun& run);
 
 }  // namespace oasis::train

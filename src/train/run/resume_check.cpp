@@ -156,8 +156,8 @@ nlohmann::json changed_keys(const StoredRun& run, const TrainConfig& config) {
   return changed_keys(before, now);
 }
 
-std::vector<config::Change> changes_of_weights(const TrainConfig& config) {
-  const auto both = settings_then_and_now(StoredRun(config.output), config);
+std::vector<config::Change> changes_of_weights(const TrainConfig& config, const StoredRun& run) {
+  const auto both = settings_then_and_now(run, config);
   if (both.first.empty()) return {};
   auto found = changes(both.first, both.second, Effect::weights);
   std::erase_if(found, [&both](const config::Change& change) {
@@ -178,8 +178,7 @@ std::vector<std::string> changes_to_the_heads(const TrainConfig& config, const S
   return {"head_map or rho: the run uses " + heads};
 }
 
-void require_same_run(const TrainConfig& config, bool reports) {
-  const StoredRun run(config.output);
+void require_same_run(const TrainConfig& config, const StoredRun& run, bool reports) {
   if (!run.state) return;
   const TrainingState& saved = *run.state;
   const auto [before, now] = settings_then_and_now(run, config);
@@ -228,9 +227,8 @@ void require_same_run(const TrainConfig& config, bool reports) {
   }
 }
 
-void keep_stored_checkpoints(TrainConfig& config, const std::vector<std::string>& overrides,
-                             bool reports) {
-  const StoredRun run(config.output);
+void keep_stored_checkpoints(TrainConfig& config, const StoredRun& run,
+                             const std::vector<std::string>& overrides, bool reports) {
   if (!run.state || config::sets_key(overrides, "train", "keep_last")) return;
   const std::int64_t stored = std::atoll(text_of(stored_settings(run), "train.keep_last").c_str());
   if (stored <= config.keep_last) return;

@@ -88,11 +88,10 @@ void report_held_out(const TrainConfig& config, const std::vector<data::HeldOutC
                           key_helps ? ", or set data.check_content=false" : ""));
 }
 
-void resume_held_out(TrainConfig& config) {
-  const std::optional<TrainingState> saved = StoredRun(config.output).state;
-  if (!saved) return;
-  config.data.held_out = saved->held_out;
-  config.data.resumed_step = saved->step;
+void resume_held_out(TrainConfig& config, const StoredRun& run) {
+  if (!run.state) return;
+  config.data.held_out = run.state->held_out;
+  config.data.resumed_step = run.state->step;
 }
 
 void remember_test_clips(TrainConfig& config, const std::vector<data::HeldOutClip>& clips,
@@ -115,8 +114,8 @@ void remember_test_clips(TrainConfig& config, const std::vector<data::HeldOutCli
   }
 }
 
-void note_new_test_clips(TrainConfig config, nlohmann::json& changes) {
-  resume_held_out(config);
+void note_new_test_clips(TrainConfig config, const StoredRun& run, nlohmann::json& changes) {
+  resume_held_out(config, run);
   const std::size_t before = config.data.held_out.size();
   remember_test_clips(config, find_held_out(config), log_warning);
   if (config.data.held_out.size() == before) return;

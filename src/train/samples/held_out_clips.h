@@ -7,6 +7,7 @@
 #include "data/clip_index.h"
 #include "train/run/run_warnings.h"
 #include "train/train_config.h"
+#include "trainable/stored_run.h"
 
 // Which test clips a run leaves out of training, and how it reports and remembers them.
 namespace oasis::train {
@@ -21,7 +22,7 @@ void report_held_out(const TrainConfig& config, const std::vector<data::HeldOutC
                      bool is_all, const Warn& warn);
 
 /// Reads the test clips that the run has held out so far from its newest checkpoint.
-void resume_held_out(TrainConfig& config);
+void resume_held_out(TrainConfig& config, const StoredRun& run);
 
 /// Adds the test clips among `clips` to `config.data.held_out`, and warns of those that earlier
 /// steps of the run used. They stay out for the rest of the run, even if it is resumed without its
@@ -31,6 +32,6 @@ void remember_test_clips(TrainConfig& config, const std::vector<data::HeldOutCli
 
 /// If resuming would hold out further test clips, notes in `changes`, the result of
 /// `changed_keys`, that `evaluation.datasets` affects the weights.
-void note_new_test_clips(TrainConfig config, nlohmann::json& changes);
+void note_new_test_clips(TrainConfig config, const StoredRun& run, nlohmann::json& changes);
 
 }  // namespace oasis::train

@@ -336,10 +336,10 @@ std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config
   return std::make_shared<degrade::Pipeline>(std::move(options));
 }
 
-std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn) {
+std::uint32_t check_degradation(const TrainConfig& config, const StoredRun& run, const Warn& warn) {
   const std::string& name = config.degradation;
   const std::uint32_t now = degrade::values_hash(name);
-  const std::optional<TrainingState> saved = StoredRun(config.output).state;
+  const std::optional<TrainingState>& saved = run.state;
   if (!saved) return now;
   const DegradationRecord& before = saved->degradation;
   if (before.name == name && before.values_hash != 0 && before.values_hash != now) {

@@ -12,6 +12,7 @@
 #include "degrade/pipeline.h"
 #include "train/run/run_warnings.h"
 #include "train/train_config.h"
+#include "trainable/stored_run.h"
 
 // The samples that a configuration trains on.
 
@@ -61,7 +62,7 @@ void report_warnings(const data::ClipIndex& index, const Warn& warn,
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config);
 
 /// Returns what checkpoints record of the degradation's values. Warns if the newest one has others.
-std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn);
+std::uint32_t check_degradation(const TrainConfig& config, const StoredRun& run, const Warn& warn);
 
 /// Returns `source` with its targets sharpened, if the configuration asks for that.
 std::shared_ptr<const data::SampleSource> as_learnt(

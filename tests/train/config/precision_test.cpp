@@ -54,10 +54,11 @@ TEST_F(AutoPrecision, OfAReleasedCheckpointIsThatOfItsConfigurationOrBf16) {
                                     {"shards", 1},
                                     {"config", text}}
                          .dump());
-    EXPECT_EQ(training_precision(config, c10::kCPU), precision) << text;
+    EXPECT_EQ(training_precision(config, StoredRun(config.output), c10::kCPU), precision) << text;
   }
   test::write_file(config.output / "checkpoints/step-00000004/state.json", "{");
-  EXPECT_EQ(training_precision(config, c10::kCPU), "fp32") << "a damaged checkpoint is skipped";
+  EXPECT_EQ(training_precision(config, StoredRun(config.output), c10::kCPU), "fp32")
+      << "a damaged checkpoint is skipped";
 }
 
 }  // namespace

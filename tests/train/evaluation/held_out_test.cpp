@@ -224,9 +224,11 @@ TEST_F(HeldOutTests, AResumedRunLeavesThemOutForGoodAndSaysThatEarlierStepsUsedT
   EXPECT_THAT(train(""), ::testing::HasSubstr("2 clips to train on"));
 
   auto changes = nlohmann::json::array();
-  note_new_test_clips(load("videos/own.mkv", scored()), changes);
+  const TrainConfig config = load("videos", scored());
+  const StoredRun run(config.output);
+  note_new_test_clips(load("videos/own.mkv", scored()), run, changes);
   EXPECT_EQ(changes.size(), 0U);
-  note_new_test_clips(load("videos", scored()), changes);
+  note_new_test_clips(config, run, changes);
   EXPECT_EQ(changes.at(0).at("affects_weights"), true);
 
   EXPECT_THAT(train("--set train.steps=2 --set evaluation.datasets=test"),
