@@ -1,14 +1,19 @@
 """Counts the operations of an adapter, for `oasis-eval --compare --cost`."""
 
 import logging
-from collections.abc import Sequence
+import multiprocessing
+import os
+import signal
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import torch
 from torch import Tensor
 
-from ._adapter import Instance, TokenGrid
+from ._adapter import Adapter, Instance, TokenGrid
 from ._library import callback
+
+_LIMIT_SECONDS = 300
 
 
 def _attention_flops(
@@ -31,27 +36,66 @@ def _make_counter() -> Any:
     return FlopCounterMode(display=False, custom_mapping={torch.ops.oasis.attention: _attention_flops})
 
 
-@callback("count_adapter_macs(Tensor handle, int[] lq, int[] latent, int[] grid, int dim, int layers) -> float")
-def _count_adapter_macs(
-    handle: Tensor, lq: list[int], latent: list[int], grid: list[int], dim: int, layers: int
-) -> float:
-    """Runs all hooks on meta tensors of these shapes. The instance stays on the meta device."""
+def _run_hooks(adapter: Adapter, lq: list[int], latent: list[int], grid: TokenGrid, dim: int, layers: int) -> None:
+    """Runs all hooks on meta tensors of these shapes, and leaves the process unfit for other work."""
 
     def meta(*shape: int) -> Tensor:
         return torch.empty(shape, device="meta")
 
-    instance, tokens = Instance.of(handle), TokenGrid(*grid)
-    counter = _make_counter()
-    try:
-        adapter = instance.module
-        adapter.to("meta")
-        adapter.train(False)
+    # Autocast refuses the device "meta", and for "cuda" it asks the driver, which a forked process cannot do.
+    autocast: Any = torch.autocast
+    initialise = autocast.__init__
+    autocast.__init__ = lambda self, *_, **__: initialise(self, "cpu", enabled=False)
+    adapter.to("meta")
+    adapter.train(False)
+    adapter.after_projector(meta(*latent), meta(*lq))
+    for block in range(layers):
+        adapter.after_block(meta(1, grid.frames * grid.rows * grid.cols, dim), block, grid)
+    adapter.after_step(meta(*latent), meta(*latent))
+
+
+def _in_forked_process(count: Callable[[], int]) -> int | str:
+    """Returns the result of `count`, or a text that says why it has none."""
+    reader, writer = multiprocessing.Pipe(duplex=False)
+    with reader, writer:
+        child = os.fork()
+        if child == 0:
+            try:
+                signal.signal(signal.SIGALRM, signal.SIG_DFL)
+                signal.alarm(_LIMIT_SECONDS)
+                torch.set_num_threads(1)  # OpenMP's threads do not survive a fork.
+                writer.send(count())
+            except Exception as error:
+                # For `nonzero`, torch goes on to advise a setting that would miscount.
+                writer.send(str(error).split(". ")[0])
+            finally:
+                os._exit(0)
+        writer.close()
+        try:
+            result: int | str = reader.recv()
+        except EOFError:
+            result = f"a hook crashed, or took more than {_LIMIT_SECONDS} s"
+    os.waitpid(child, 0)
+    return result
+
+
+@callback("count_adapter_macs(Tensor handle, int[] lq, int[] latent, int[] grid, int dim, int layers) -> float")
+def _count_adapter_macs(
+    handle: Tensor, lq: list[int], latent: list[int], grid: list[int], dim: int, layers: int
+) -> float:
+    """Counts in another process, because meta tensors can do lasting harm.
+
+    A hook may move a global network to its input's device, or launch a kernel on its null pointer. And `torch.compile`
+    never compiles a function that it has first met under the counter.
+    """
+    instance, counter = Instance.of(handle), _make_counter()
+
+    def count() -> int:
         with counter:
-            adapter.after_projector(meta(*latent), meta(*lq))
-            for block in range(layers):
-                adapter.after_block(meta(1, tokens.frames * tokens.rows * tokens.cols, dim), block, tokens)
-            adapter.after_step(meta(*latent), meta(*latent))
-    except Exception as error:
-        reason = str(error).split(". ")[0]  # For `nonzero`, torch goes on to advise a setting that would miscount.
-        raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {reason}") from error
-    return float(counter.get_total_flops() / 2)
+            _run_hooks(instance.module, lq, latent, TokenGrid(*grid), dim, layers)
+        return int(counter.get_total_flops())
+
+    flops = _in_forked_process(count)
+    if isinstance(flops, str):
+        raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {flops}")
+    return flops / 2

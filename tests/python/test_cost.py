@@ -1,8 +1,10 @@
 """The cost that results store for a Python adapter. with_diffusers.py compares a whole model's with torch's count."""
 
 import json
+import os
 import random
-from collections.abc import Mapping
+import signal
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -99,15 +101,47 @@ def test_the_macs_are_unknown_if_a_hook_fails_on_meta_tensors() -> None:
     assert "the adapter 'counted' fails on meta tensors" in shell("oasis-eval --compare run --cost")
 
 
-def test_layers_that_the_trained_instance_shares_are_not_counted() -> None:
-    shared = nn.Conv3d(3, 3, 1).requires_grad_(False)
+def test_counting_changes_nothing_that_the_trained_instance_shares() -> None:
+    shared, unregistered = (nn.Conv3d(3, 3, 1).requires_grad_(False) for _ in range(2))
+    compiled_calls: list[None] = []
 
-    def make(settings: Mapping[str, Any], dit: ov.DitSizes) -> ov.Adapter:
-        adapter = FrameAttention(settings, dit)
-        adapter.backbone = shared
-        return adapter
+    def backend(graph: Callable[..., Any], _: object) -> Callable[..., Any]:
+        def run(*inputs: Tensor) -> Any:
+            compiled_calls.append(None)
+            return graph(*inputs)
 
-    ov.register_adapter("counted", make)
+        return run
+
+    @torch.compile(backend=backend)
+    def compiled(x: Tensor) -> Tensor:
+        return x.sin()
+
+    class Sharing(FrameAttention):
+        def __init__(self, settings: Mapping[str, Any], dit: ov.DitSizes) -> None:
+            super().__init__(settings, dit)
+            self.backbone = shared
+
+        def after_projector(self, z_l: Tensor, lq: Tensor) -> Tensor:
+            with torch.autocast(lq.device.type, torch.bfloat16):
+                features = unregistered.to(lq.device)(self.backbone(lq))
+            return z_l + compiled(features.float()).mean()
+
+    ov.register_adapter("counted", Sharing)
     train(SELECT, write_test_set(), "train.steps=1")
-    assert "share layers" in stored_cost()["problem"]
+    assert stored_cost()["problem"] == ""
+    assert compiled_calls
+    assert not unregistered.weight.is_meta
     assert not shared.weight.is_meta
+
+
+def test_a_run_survives_a_kernel_that_crashes_on_meta_tensors() -> None:
+    class OwnKernel(FrameAttention):
+        def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
+            if z_h.data_ptr() == 0:
+                os.kill(os.getpid(), signal.SIGKILL)
+            return z_h
+
+    ov.register_adapter("counted", OwnKernel)
+    train(SELECT, write_test_set(), "train.steps=1")
+    assert stored_cost()["macs"] is None
+    assert "crashed" in stored_cost()["problem"]

@@ -69,10 +69,6 @@ ModelCost count_adapter_cost(const ModelDescription& about, c10::Device device) 
       cost.parameters = parameters;
       auto* countable = dynamic_cast<CountableAdapter*>(&adapter);
       if (countable == nullptr) throw Error("the operations of a C++ adapter are not counted");
-      // Counting would ruin layers that later instances have too.
-      if (probe.shares_tensors_with(AdapterProbe(about, device))) {
-        throw Error("the instances of its adapter share layers: build new ones for each");
-      }
       cost.macs = countable->count_macs(about, kCostClip);
     });
   });

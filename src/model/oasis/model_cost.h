@@ -18,8 +18,7 @@ class CountableAdapter {
  public:
   virtual ~CountableAdapter() = default;
 
-  /// Returns the multiply-accumulates of all hooks for one clip. The adapter is unusable
-  /// afterwards.
+  /// Returns the multiply-accumulates of all hooks for one clip.
   virtual double count_macs(const ModelDescription& about, const ClipExtent& lq) = 0;
 };
 
@@ -33,7 +32,7 @@ struct ModelCost {
 /// Counts the parts that run in inference, except the adapter.
 ModelCost count_base_cost(const ModelDescription& about);
 
-/// Counts the adapter, if there is one, on instances of its own. Call this before the model is
+/// Counts the adapter, if there is one, on an instance of its own. Call this before the model is
 /// loaded, since a user's code may refer to the most recently built instance. The default random
 /// generators of the CPU and of `device` keep their states.
 ModelCost count_adapter_cost(const ModelDescription& about, c10::Device device);
