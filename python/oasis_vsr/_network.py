@@ -77,6 +77,9 @@ class Network(nn.Module):
         allow_edited_adapter: bool = False,
     ) -> None:
         super().__init__()
+        if torch.device(device).type == "cuda" and torch.cuda.is_available():
+            # This applies any earlier torch.manual_seed, which the check of an adapter would otherwise undo.
+            torch.cuda.init()  # type: ignore[no-untyped-call]
         self._native = call(
             torch.classes.oasis.Network, os.fspath(model), torch.device(device), dtype, allow_edited_adapter
         )

@@ -1,5 +1,6 @@
 """Compares the operators on CUDA and CPU. CTest runs this file in the CUDA build, under the mock that runs kernels."""
 
+import json
 import os
 import runpy
 import subprocess
@@ -23,6 +24,19 @@ UPSCALE_WITHOUT_A_LIMIT = """
 import torch, oasis_vsr as ov
 ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny")
 assert torch.cuda.get_per_process_memory_fraction() >= 1
+"""
+UPSCALE_WITHIN_A_LIMIT = """
+import torch, oasis_vsr as ov
+ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny")
+assert torch.cuda.memory_stats()["max_split_size"] == 64 << 20
+assert torch.cuda.get_per_process_memory_fraction() < 0.51
+"""
+LOAD_AFTER_SEEDING = """
+import os, runpy, torch, oasis_vsr as ov
+runpy.run_path(os.environ["SCRIPT"])
+torch.manual_seed(123)
+ov.load(os.environ["MODEL"], device="cuda")
+assert torch.cuda.initial_seed() == 123
 """
 PIN_BEYOND_THE_LIMIT = """
 import os, torch, oasis_vsr as ov
@@ -149,6 +163,8 @@ def test_the_example_of_a_whole_method_gives_the_values_of_the_cpu() -> None:
         train(f"output={output}", *settings, device=device, dataset=dataset)
     for name in ("loss", "grad_norm", "evaluation/set/flicker"):
         assert logged(name, "gpu") == pytest.approx(logged(name, "cpu"), rel=1e-3), name
+    costs = [json.loads(Path(output, "evaluation/set.json").read_text())["cost"] for output in ("cpu", "gpu")]
+    assert costs[0] == costs[1]
     lq = torch.rand(1, 3, 5, 16, 16)
     found = ov.load("gpu/model", device=GPU)(lq.to(GPU)).cpu()
     torch.testing.assert_close(found, ov.load("gpu/model")(lq), rtol=0, atol=1e-3)
@@ -196,13 +212,28 @@ def test_a_wrong_device_is_named() -> None:
 
 def run_in_new_process(code: str, **variables: str) -> subprocess.CompletedProcess[str]:
     """If the tests run under the mock, `code` runs under it without values, which must copy Python's tensors too."""
-    dry = os.environ | variables | {"LD_PRELOAD": os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")}
+    dry = os.environ | {"LD_PRELOAD": os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")} | variables
     command = [sys.executable, "-c", code]
     return subprocess.run(command, cwd=Path(ov.__file__).parents[1], env=dry, capture_output=True, text=True)
 
 
 def test_upscaling_works_with_cuda_malloc_async() -> None:
     done = run_in_new_process(UPSCALE_WITHOUT_A_LIMIT, PYTORCH_CUDA_ALLOC_CONF="backend:cudaMallocAsync")
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.skipif("without_kernels" in ov.__file__, reason="without its kernels, it cannot set up the allocator")
+def test_a_vram_limit_leaves_large_blocks_unsplit() -> None:
+    done = run_in_new_process(UPSCALE_WITHIN_A_LIMIT, PYTORCH_ALLOC_CONF="per_process_memory_fraction:0.5")
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.usefixtures("training_inputs")
+def test_the_check_of_an_adapter_keeps_a_seed_that_was_set_before_cuda_started() -> None:
+    example("paper.py")
+    train("adapter.name=mixer", "train.steps=1")
+    paths = {"SCRIPT": str(ROOT / "examples/python/paper.py"), "MODEL": str(Path("run/model").resolve())}
+    done = run_in_new_process(LOAD_AFTER_SEEDING, **paths, LD_PRELOAD=os.environ.get("LD_PRELOAD", ""))  # with values
     assert done.returncode == 0, done.stderr
 
 

@@ -46,8 +46,12 @@ std::optional<GpuProperties> try_gpu_properties(c10::Device device) {
 }
 
 void limit_gpu_fragmentation(c10::Device device) {
-  // A user's PYTORCH_ALLOC_CONF has priority.
-  if (!try_gpu_properties(device) || !c10::CachingAllocator::getAllocatorSettings().empty()) return;
+  if (!try_gpu_properties(device)) return;
+  // A user's PYTORCH_ALLOC_CONF has priority, unless it only limits the VRAM.
+  const std::string own = c10::CachingAllocator::getAllocatorSettings();
+  const bool is_only_limit =
+      own.starts_with("per_process_memory_fraction") && own.find(',') == std::string::npos;
+  if (!own.empty() && !is_only_limit) return;
   constexpr std::int64_t largest_split_mib = 64;
   at::globalContext().lazyInitDevice(c10::kCUDA);
   // With max_split_size_mb set, the allocator assumes that no larger block has been split. If one
@@ -56,8 +60,8 @@ void limit_gpu_fragmentation(c10::Device device) {
     const auto stats = c10::cuda::CUDACachingAllocator::getDeviceStats(index);
     if (stats.reserved_bytes.front().current >= largest_split_mib << 20) return;
   }
-  c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:" +
-                                              std::to_string(largest_split_mib));
+  c10::CachingAllocator::setAllocatorSettings(
+      fmt::format("{}{}max_split_size_mb:{}", own, own.empty() ? "" : ",", largest_split_mib));
 }
 
 void limit_gpu_memory(c10::DeviceIndex index, double fraction) {
