@@ -44,18 +44,22 @@ std::string describe_edit(const ModelFolder& model, c10::Device device, WeightsC
   if (device.is_meta() || !runs_own_adapter(model)) return {};
   const std::string file = weights_name(model, "adapter", choice == WeightsChoice::raw);
   const std::optional<AdapterSummary> stored = stored_summary(model, file);
-  if (!stored) return {};
   const ModelDescription about = read_model_description(model);
+  const std::filesystem::path script = script_of_run(model);
+  const std::string kept =
+      script.empty()
+          ? ""
+          : fmt::format(" The run kept its script, but not its imports, as {}.", script.string());
+  if (!stored) {
+    log::info("edits of the adapter '{}' go unnoticed, since {} has no summary of it.{}",
+              adapter_name(about), model.path.string(), kept);
+    return {};
+  }
   const std::string edit =
       AdapterProbe(about, device).find_edit(read_weights(model, file), *stored);
   if (edit.empty()) return {};
-  const std::filesystem::path script = script_of_run(model);
-  return fmt::format(
-      "the code of the adapter '{}' has changed since {} was saved ({}).{}", adapter_name(about),
-      model.path.string(), edit,
-      script.empty()
-          ? ""
-          : fmt::format(" The run kept its script, but not its imports, as {}.", script.string()));
+  return fmt::format("the code of the adapter '{}' has changed since {} was saved ({}).{}",
+                     adapter_name(about), model.path.string(), edit, kept);
 }
 
 }  // namespace

@@ -95,7 +95,9 @@ TEST_F(EditedAdapter, OneWithoutARepeatableResultIsReportedOnceAndNeverRefused) 
                                           "optimizer.ema=off", "train.save_every=1"});
     EXPECT_TRUE(says_once(log, "will not notice edits")) << log;
     SlipAdapter::is_rebuilt = true;
+    ::testing::internal::CaptureStderr();
     EXPECT_EQ(refusal_of(slip + "/model"), "");
+    EXPECT_TRUE(says_once(::testing::internal::GetCapturedStderr(), "go unnoticed"));
   }
 }
 
