@@ -19,6 +19,7 @@
 #include "core/full_float32.h"
 #include "core/interrupt.h"
 #include "eval/metric.h"
+#include "eval/weights.h"
 #include "wording.h"
 
 namespace oasis::python {

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "eval/metric.h"
+#include "eval/metric_types.h"
 
 namespace oasis::eval {
 

@@ -177,21 +177,14 @@ double measure_fixed_pair(const std::shared_ptr<const MetricEntry>& entry) try {
 
 }  // namespace
 
-void register_metric(const std::string& name, MetricFactory factory, const MetricOptions& options) {
-  const auto refuse = [&name](const char* reason) {
-    throw Error(ExitCode::usage, fmt::format("cannot register the metric '{}': {}", name, reason));
-  };
+bool add_registered_metric(const std::string& name, MetricFactory factory,
+                           const MetricOptions& options) {
   const std::string key = config::small_letters(name);
-  if (!factory) refuse("it needs a function");
-  if (key.empty() ||
-      key.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") != std::string::npos) {
-    refuse("choose a name of letters, digits, _ and -");
-  }
-  if (is_builtin_name(key)) refuse("a built-in metric uses this name; choose another one");
   const std::lock_guard lock(metric_registry().mutex);
-  if (find_metric_entry(key)) refuse("it is registered already; choose another name");
+  if (find_metric_entry(key)) return false;
   metric_registry().entries.push_back(
       std::make_shared<MetricEntry>(MetricEntry{key, name, std::move(factory), options}));
+  return true;
 }
 
 void unregister_metric(const std::string& name) {

@@ -3,11 +3,17 @@
 #include <string>
 #include <vector>
 
-#include "eval/metric.h"
+#include "eval/metric_types.h"
 #include "oasis/eval/custom_metric.h"
+#include "oasis/eval/protocol.h"
 
 // Metrics that a user's program adds with `register_metric`.
 namespace oasis::eval {
+
+/// Adds a metric under the lower-case form of `name`, which `register_metric` has checked. Returns
+/// false, and adds nothing, if that key is taken.
+bool add_registered_metric(const std::string& name, MetricFactory factory,
+                           const MetricOptions& options);
 
 /// Frees the name of a registered metric. Any other name is ignored.
 void unregister_metric(const std::string& name);

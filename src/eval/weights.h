@@ -5,15 +5,10 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
+
+#include "eval/metric_types.h"
 
 namespace oasis::eval {
-
-/// A file that a metric needs.
-struct WeightFile {
-  std::string entry;               ///< of the catalogue (oasis-models) that has it: "lpips-alex"
-  std::vector<std::string> names;  ///< that it may have; the first is the official one
-};
 
 /// Begins the problem of a file that is not installed.
 inline constexpr const char* kRunOasisModels = "run oasis-models get ";

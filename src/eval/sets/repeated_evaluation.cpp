@@ -18,6 +18,7 @@
 #include "eval/published.h"
 #include "eval/sets/earlier_results.h"
 #include "eval/sets/set_cost.h"
+#include "eval/weights.h"
 #include "media/file_kind.h"
 #include "media/result_mark.h"
 #include "oasis/core/log.h"
