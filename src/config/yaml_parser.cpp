@@ -15,6 +15,13 @@
 namespace oasis::config {
 namespace {
 
+/// Whether `key` begins with a no-break space or another space that YAML does not count as
+/// indentation. Text that is copied from a web page or a word processor often has them.
+bool starts_with_unicode_space(const std::string& key) {
+  const auto spaces = {"\u00a0", "\u2002", "\u2003", "\u2007", "\u2009", "\u202f", "\u3000"};
+  return std::ranges::any_of(spaces, [&key](const char* space) { return key.starts_with(space); });
+}
+
 /// Builds the tree from the parser's events. Each alias counts against the size limits as a full
 /// copy of its value, so that later traversals of the tree are bounded too.
 class YamlBuilder final : public YAML::EventHandler {
@@ -172,6 +179,11 @@ class YamlBuilder final : public YAML::EventHandler {
     std::string key = value.kind == YamlKind::null ? "null" : value.text;
     if (key.size() > limits::kNameBytes) {
       origin.fail(fmt::format("a key is longer than the limit of {} bytes", limits::kNameBytes));
+    }
+    // This cannot wait for `reject_unknown`: the section that the key was meant for now lacks it,
+    // and would be reported first, with a line that looks correct.
+    if (starts_with_unicode_space(key)) {
+      origin.fail(fmt::format("unknown key '{}{}'; indent it with ASCII spaces", path(), key));
     }
     const auto line_of = [](const YamlEntry& entry) {
       return entry.origin.line > 0 ? fmt::format(" on line {}", entry.origin.line) : std::string();

@@ -36,6 +36,16 @@ TEST_F(YamlError, QuotesTheLineOfASyntaxErrorOrAValue) {
   EXPECT_THAT(error("a: [1,\n"), testing::Not(testing::HasSubstr("reads")));  // at the file's end
 }
 
+TEST_F(YamlError, QuotesTheLineThatIsIndentedWithNoBreakSpaces) {
+  EXPECT_EQ(error("a:\n\u00a0\u00a0b: 1\n"),
+            R"(x:2: unknown key '\xa0\xa0b'; indent it with ASCII spaces )"
+            R"((line 2 reads "\xa0\xa0b: 1"))");
+  EXPECT_EQ(quoted("a:\n  b:\n  \u202f c: 1\n"), R"(  \u202f c: 1)");
+  EXPECT_EQ(quoted("a:\n\u3000- b: 1\n"), R"(\u3000- b: 1)");
+  EXPECT_EQ(quoted("a:\n\u00a0\u00a0- 1\n"), R"(\xa0\xa0- 1)");
+  EXPECT_EQ(ConfigNode::parse("a\u00a0b: |\n  \u00a0c\n", "x").text("a\u00a0b"), "\u00a0c\n");
+}
+
 TEST_F(YamlError, EscapesOnlyWhatIsInvisible) {
   for (const auto& [stored, shown] : {std::pair{"\u200b", "\\u200b"},
                                       {"\ufeff", "\\ufeff"},
