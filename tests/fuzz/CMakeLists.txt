@@ -17,14 +17,20 @@ include_directories(${root}/include ${root}/src ${root}/tests)
 # Not the target oasis_torch, which would load LibTorch and OpenMP into every program.
 include_directories(SYSTEM $<TARGET_PROPERTY:oasis_torch,INTERFACE_INCLUDE_DIRECTORIES>)
 add_compile_definitions(FUZZING_BUILD_MODE_UNSAFE_FOR_PRODUCTION _GLIBCXX_ASSERTIONS)
-add_compile_options(-O1 -gline-tables-only -fno-omit-frame-pointer -ffunction-sections -fdata-sections
-                    -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
-if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
-  add_compile_options(-fclang-abi-compat=17) # mangles templates as LibTorch's compiler did
+option(OASIS_LINK_ONLY "Only check that the lists of sources below are complete; needs no clang" OFF)
+if(OASIS_LINK_ONLY)
+  add_link_options(-Wl,--defsym=main=LLVMFuzzerTestOneInput) # libFuzzer has the real main; these programs cannot run
+else()
+  add_compile_options(-O1 -gline-tables-only -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined
+                      -fno-sanitize-recover=all)
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
+    add_compile_options(-fclang-abi-compat=17) # mangles templates as LibTorch's compiler did
+  endif()
+  add_link_options(-fsanitize=fuzzer,address,undefined -Wl,-z,start-stop-gc)
 endif()
 # --gc-sections drops the functions that no target calls, so what they need is not listed below.
-add_link_options(-fsanitize=fuzzer,address,undefined -Wl,--gc-sections,-z,start-stop-gc
-                 -Wl,--as-needed,--allow-shlib-undefined,--disable-new-dtags)
+add_compile_options(-ffunction-sections -fdata-sections)
+add_link_options(-Wl,--gc-sections,--as-needed,--allow-shlib-undefined,--disable-new-dtags)
 
 # parsers(NAME FILE... DEPS ...) compiles files, named from the repository's root, into the library NAME.
 function(parsers name)
@@ -49,7 +55,7 @@ parsers(common tests/fuzz/harness.cpp tests/support/temporary_folder.cpp src/cor
         src/core/files/json_file.cpp src/core/files/stand_in.cpp src/core/files/home_path.cpp src/core/url.cpp
         DEPS fmt::fmt nlohmann_json::nlohmann_json)
 parsers(support src/core/log.cpp src/core/terminal.cpp src/core/background_job.cpp src/core/duration.cpp
-        src/core/progress*.cpp src/core/recent_speed.cpp src/core/work_stage.cpp src/core/work_step.cpp
+        src/core/data_wait.cpp src/core/progress*.cpp src/core/recent_speed.cpp src/core/work_stage.cpp src/core/work_step.cpp
         src/core/files/write_file.cpp src/core/files/bundled_models.cpp src/core/files/installation.cpp
         src/core/files/input_identity.cpp src/core/files/sha256.cpp DEPS common spdlog::spdlog OpenSSL::Crypto)
 target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, and is slow to instrument
