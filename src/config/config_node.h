@@ -100,9 +100,9 @@ class ConfigNode {
   /// This mapping as YAML text.
   std::string dump() const;
   std::string one_line() const;
-  /// This mapping as JSON, with `Infinity` and `NaN` as Python reads them. An unquoted scalar
-  /// becomes a boolean or a number if it spells one. JSON has no integer keys, so each key is
-  /// encoded twice: its text is the JSON of a string or an integer.
+  /// Returns this mapping as JSON for Python, which also accepts `Infinity` and `NaN`. Unquoted
+  /// values such as `true` and `3` become booleans and numbers. JSON keys must be strings, so each
+  /// key holds JSON itself, which keeps its type: 3 is written as "3", and abc as "\"abc\"".
   std::string json() const;
 
   /// Every value that is no mapping, as one line of YAML, by its dotted key: "loss.warp".

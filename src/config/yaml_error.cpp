@@ -58,8 +58,8 @@ std::string excerpt(std::string_view text, std::size_t middle, std::size_t size)
 /// Returns the part of a line around `column`, without the passwords and queries of URLs.
 std::string shown_part(std::string_view line, std::size_t column) {
   constexpr std::size_t kShownBytes = 160;
-  // Secrets are replaced before the line is cut, since a part of a URL may not be recognised. The
-  // search for them is slow in a huge line, so it covers only the length of a name on each side.
+  // Replace secrets before shortening the line, because a truncated URL may not be recognised.
+  // Searching a huge line is slow, so search only `kNameBytes` on each side of `column`.
   const std::size_t skipped = std::min(column - std::min(column, limits::kNameBytes), line.size());
   const std::string near(line.substr(skipped, 2 * limits::kNameBytes));
   const std::size_t middle = without_secrets(near.substr(0, column - skipped)).size();

@@ -36,7 +36,8 @@ struct SettingNames {
   const char* resize = "pass --align resize";
   const char* other_size =
       "pass --align crop, --align resize or, for outputs cropped at the centre, --align centre,";
-  /// The advice to lift `kMaxProtocolCut`. If it is null, `crop` or `resize` lifts it.
+  /// Tells the user how to score a pair whose lengths differ by more than `kMaxProtocolCut` frames.
+  /// If it is null, the message uses `crop` or `resize` instead.
   const char* no_length_limit = nullptr;
 };
 
