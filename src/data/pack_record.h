@@ -23,7 +23,7 @@ void require_same_settings(const std::filesystem::path& folder, PackSettings set
 /// The key that records the dataset's `Layout`. It is omitted for `files`.
 constexpr const char* kLayoutSetting = "data.layout";
 
-/// The key that records the dataset's `Reading`. It is omitted for `by_names`.
+/// The key that records `kClipRules`.
 constexpr const char* kReadingSetting = "reading";
 
 /// Returns the value of `key` in the folder's samples.json, or "" if the key is missing. Returns

@@ -139,6 +139,12 @@ void PackedWriter::finish() {
   checkpoint::StateDict tensors;
   checkpoint::SafetensorsMetadata metadata = {{"format", "oasis-samples"}, {"version", "1"}};
   if (!teacher_.empty()) metadata.emplace("teacher", teacher_);
+  const std::uint64_t first = pending_.front().first;
+  if (first % per_shard_ != 0 && has(first - 1)) {
+    const auto stored = checkpoint::read_safetensors(shard_path(first));
+    tensors = stored.tensors();
+    metadata = stored.metadata();
+  }
   for (const auto& [n, sample] : pending_) {
     tensors.emplace(fmt::format("hq.{:08}", n), to_bytes(sample.hq));
     tensors.emplace(fmt::format("lq.{:08}", n), to_bytes(sample.lq));
@@ -146,7 +152,7 @@ void PackedWriter::finish() {
     metadata.emplace(fmt::format("degradation.{:08}", n), sample.degradation);
     if (sample.has_direction) metadata.emplace(fmt::format("has_direction.{:08}", n), "true");
   }
-  checkpoint::write_safetensors(shard_path(pending_.front().first), tensors, metadata);
+  checkpoint::write_safetensors(shard_path(first), tensors, metadata);
   pending_.clear();
 }
 

@@ -25,6 +25,7 @@ class PackedWriter {
   /// Whether a shard holds sample `n`.
   bool has(std::uint64_t n) const;
   /// Samples come in order of number. A shard is written, as `.part` and then renamed, when full.
+  /// If they begin in the middle of a stored shard, it keeps the samples that it has.
   void add(const TrainingSample& sample, std::uint64_t n);
   /// Writes what has been added and is in no shard yet: the last, shorter one.
   void finish();

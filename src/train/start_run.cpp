@@ -32,16 +32,13 @@
 namespace oasis::train {
 namespace {
 
-/// A run that read its data as earlier releases did keeps doing so.
-void resume_layout(TrainConfig& config) {
-  const std::optional<TrainingState> saved = StoredRun(config.output).state;
+/// Warns if the run found its clips by an earlier release's rules, and keeps what they held out.
+void resume_clip_rules(TrainConfig& config, const StoredRun& run, const Warn& warn) {
+  const std::optional<TrainingState>& saved = run.state;
   if (!saved) return;
-  if (saved->layout.empty() || saved->layout == to_string(data::Layout::files)) {
-    keep_released_layout(config, config.output);
-  }
-  keep_recorded_reading(config, saved->reading);
-  if (saved->reading == static_cast<int>(data::Reading::by_names)) {
-    keep_released_reading(config, config.output, /*whole_clips=*/false);
+  config.data.holds_out_look_alikes = saved->holds_out_look_alikes;
+  if (saved->reading < data::kClipRules && saved->step < config.steps) {
+    warn(earlier_rules_warning(config.output));
   }
 }
 
@@ -100,7 +97,7 @@ Trainer make_trainer(RunSession& session, const StartOptions& options,
     if (config.evaluation) {
       evaluation = std::make_shared<RunEvaluation>(config, stored, ranks.host_collectives());
     }
-    resume_layout(prepared);
+    resume_clip_rules(prepared, stored, warn);
     resume_held_out(prepared, stored);
     prepared.degradation_hash = check_degradation(config, stored, warn);
     prepared.degradation_settings = config::degradation_settings(config.degradation);

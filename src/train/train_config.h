@@ -52,9 +52,9 @@ struct DataConfig : data::CropOptions {
   std::filesystem::path validation;  ///< folder or file; empty: none
   /// `train_lq` and `train_list`, and the same of `validation`; see `TrainConfig::dataset`.
   data::DatasetOptions train_options, validation_options;
-  std::optional<data::Layout> layout;  ///< none: as the run or packed folder began, else `auto`
-  std::optional<bool> check_content;  ///< none: on, except in what an earlier release began
-  data::Reading reading = data::Reading::checked;  ///< no key; see `keep_released_reading`
+  std::optional<data::Layout> layout;  ///< none: `auto`, or as a test set was begun
+  bool check_content = true;
+  bool holds_out_look_alikes = false;  ///< no key; see `data::DatasetOptions`
   bool pass_hdr = false;             ///< `hdr: pass`: take PQ and HLG clips as stored
   StillUse stills = StillUse::motion;
   std::int64_t threads = 2;  ///< that make samples
@@ -225,8 +225,8 @@ struct TrainConfig : ModelRecipe {
   data::DatasetOptions dataset(data::DatasetOptions options) const {
     options.layout = data.layout.value_or(data::Layout::automatic);
     options.scale = scale;
-    options.reading = data.reading;
-    if (data.check_content == false) options.check = data::ContentCheck::off;
+    options.holds_out_look_alikes = data.holds_out_look_alikes;
+    if (!data.check_content) options.check = data::ContentCheck::off;
     return options;
   }
 

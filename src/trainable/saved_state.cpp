@@ -170,6 +170,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
   if (!state.training_set.empty()) json["training_set"] = state.training_set;
   if (!state.adapter.empty()) json["adapter"] = state.adapter;
   if (!state.adapter_summaries.empty()) json["adapter_summaries"] = state.adapter_summaries;
+  if (state.holds_out_look_alikes) json["holds_out_look_alikes"] = true;
   if (!state.held_out.empty()) json["held_out"] = state.held_out;
   if (state.composition) {
     json["extensions"] = state.composition->extensions;
@@ -227,6 +228,7 @@ TrainingState read_state(const fs::path& folder) {
     state.degradation_settings = json.value("degradation_settings", "");
     state.layout = json.value("layout", "");
     state.reading = json.value("reading", 1);
+    state.holds_out_look_alikes = json.value("holds_out_look_alikes", state.reading == 2);
     state.origin.start = json.value("start", "");
     state.origin.start_from_run = json.value("start_from_run", "");
     state.origin.identity = json.value("start_identity", ModelIdentity());

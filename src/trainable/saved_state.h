@@ -51,8 +51,10 @@ struct TrainingState {
   std::vector<checkpoint::StateDict> shards;
   std::string precision = "bf16";  ///< the run's compute precision
   std::string layout = "auto";     ///< the folder layout of the run's dataset
-  /// The version of the rules by which the run reads its dataset; see `data::Reading`.
+  /// The `data::kClipRules` of the release that saved the checkpoint.
   int reading = 1;
+  /// Whether clips that look like validation clips stay out of training, as in runs of 0.2.0.
+  bool holds_out_look_alikes = false;
   std::string best_metric = "psnr";  ///< the metric that selects `best/`
   RunOrigin origin = {};
   /// How upscaled outputs identify this checkpoint: by its stored checksums if true, otherwise by

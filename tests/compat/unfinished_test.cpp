@@ -1,4 +1,4 @@
-// Runs, packed samples and studies that a release began continue as they would in that release.
+// Runs, packed samples and studies that a release began continue from where they stopped.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>

@@ -292,7 +292,7 @@ TEST_F(ContentChecks, TrainingSamplesALargeTreeAndCheckReadsAll) {
   EXPECT_THAT(look_alikes("s"), ElementsAre("s/001.bmp", "s/005.bmp"));
 
   options_.dataset.check = ContentCheck::sample;
-  options_.dataset.reading = Reading::by_likeness;
+  options_.dataset.holds_out_look_alikes = true;
   EXPECT_EQ(held_out(), "001 003 ");
   EXPECT_TRUE(index("s").sampled);
   options_.dataset.check = ContentCheck::all;
@@ -300,6 +300,20 @@ TEST_F(ContentChecks, TrainingSamplesALargeTreeAndCheckReadsAll) {
   options_.dataset.check = ContentCheck::sample;
   make_clip("val/third.png", "-i s/004.bmp -s 64x64");
   EXPECT_EQ(held_out(), "001 003 004 005 ") << "a find in the sample makes training read all";
+}
+
+TEST_F(ContentChecks, AnEarlierTestClipStaysOutAsFramesAndAsPhotos) {
+  shoot("s/a", 1, "null", 3);
+  shoot("s/b", 2, "null", 3);
+  options_.dataset.layout = Layout::frames;
+  options_.earlier_test_clips = {"a/000.png", "a/001.png", "a/002.png"};
+  EXPECT_THAT(index("s").held_out,
+              ElementsAre(::testing::Field(&HeldOutClip::path, folder_ / "s/a")));
+  options_.dataset.layout = Layout::photos;
+  options_.earlier_test_clips = {"a"};
+  const auto photos = index("s").held_out;
+  ASSERT_EQ(photos.size(), 3U);
+  for (const HeldOutClip& photo : photos) EXPECT_EQ(photo.path.parent_path(), folder_ / "s/a");
 }
 
 TEST_F(ContentChecks, SignaturesAreCachedUntilTheFileChanges) {
@@ -332,8 +346,6 @@ TEST_F(ContentChecks, FramesPairByNumber) {
   shoot("video/lq/a.mkv", 1, kQuarter);
   ASSERT_EQ(shell("rm video/hq/a/002.png"), 0);
   EXPECT_LT(pair_error("video"), 0.01);
-  options_.dataset.reading = Reading::by_names;
-  EXPECT_GT(pair_error("9"), 0.03) << "as earlier releases read it";
 }
 
 TEST_F(ContentChecks, AMissingFirstFrameIsNotCountingFromOne) {
@@ -360,8 +372,6 @@ TEST_F(ContentChecks, BothHalvesOfAPairGetOneColourMatrix) {
     EXPECT_LT(pair_error(set, 64, 64), 0.005) << hq << " " << lq;
     EXPECT_LT(pair_error(set, 64, 64), 0.005) << "from the cached index";
   }
-  options_.dataset.reading = Reading::by_names;
-  EXPECT_GT(pair_error("1", 64, 64), 0.03) << "as earlier releases read it";
 }
 
 TEST_F(ContentChecks, ListedFramesFormClipsAndListedPhotosStayPhotos) {

@@ -196,9 +196,6 @@ TEST_F(Datasets, ALineWithTwoFoldersPairsTheirClips) {
               ::testing::Contains("f/big/im2.png < f/small/im2.png"));
   EXPECT_THAT(read("list.txt", {.layout = Layout::frames}),
               ::testing::Contains("q/big/ < q/small/"));
-  const Dataset before = find_dataset(folder_ / "list.txt", {.reading = Reading::whole_folders});
-  EXPECT_EQ(before.summary, "5 pairs among 5 folders of frames");
-  EXPECT_EQ(before.warnings.size(), 4U);
 }
 
 TEST_F(Datasets, ARepeatedLineWeightsItsDataset) {

@@ -311,7 +311,7 @@ std::optional<ClipProblem> add_partner(const DatasetClip& pair, const Found& hq,
                                        std::vector<std::string>& warnings) {
   if (lq.problem) return lq.problem;
   Clip partner = lq.clip;
-  if (options.reading != Reading::by_names && pair.lq) {
+  if (pair.lq) {
     std::string warning = take_paired_frames(pair.hq, *pair.lq, clip, partner);
     if (!warning.empty()) warnings.push_back(std::move(warning));
     if (hq.matrix && lq.matrix) {

@@ -170,7 +170,7 @@ std::vector<fs::path> images_of(const FoundClip& folder) {
   return images_among({images.begin(), images.end()});
 }
 
-FoundClips search_clips(const fs::path& path, const fs::path& list, Reading reading) {
+FoundClips search_clips(const fs::path& path, const fs::path& list) {
   for (const fs::path& each : {path, list}) media::refuse_archive(each);
   ClipSearch search;
   std::error_code error;
@@ -179,7 +179,7 @@ FoundClips search_clips(const fs::path& path, const fs::path& list, Reading read
     return search.finish();
   }
   const fs::path& file = list.empty() ? path : list;
-  const auto entries = read_dataset_list(file, list.empty() ? fs::path() : path, reading);
+  const auto entries = read_dataset_list(file, list.empty() ? fs::path() : path);
   for (const ListedClip& entry : entries) search.add_path(entry.path, entry.name, entry.lq);
   FoundClips found = search.finish();
   tell_names_apart(found.clips);

@@ -54,8 +54,7 @@ FoundClip clip_at(const std::filesystem::path& path, const std::string& relative
 /// (`core/files/path_list.h`) or one file. Every folder with images counts as frames until
 /// `split_photo_folders` is called. If `list` is given, only its entries are used, relative to
 /// `path` or, if `path` is empty, to the list's folder.
-FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {},
-                        Reading reading = Reading::checked);
+FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {});
 
 /// If different listed clips have the same name, as in Vimeo-90K, renames all clips to their
 /// relative paths without the common leading folders.
@@ -71,8 +70,7 @@ std::vector<std::filesystem::path> images_of(const FoundClip& folder);
 /// Replaces each folder of photos by its individual photos. Folders whose names differ only in
 /// marks (`name_marks.h`) are classified together across all `sides`, by the content of the HQ
 /// folder on the first side. A folder with a single image stays a clip if `single_frames`.
-void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
-                         Reading reading = Reading::checked);
+void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames);
 
 /// Returns the name of a folder, even if its path is "." or ends with a slash.
 std::string folder_name(const std::filesystem::path& folder);

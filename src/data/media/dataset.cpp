@@ -8,9 +8,7 @@
 
 #include "core/files/folder_search.h"
 #include "core/files/path_list.h"
-#include "core/interrupt.h"
 #include "data/media/folder_pairs.h"
-#include "data/media/look_at_file.h"
 #include "data/media/pairing.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
@@ -71,15 +69,13 @@ Dataset find_dataset(const fs::path& path, const DatasetOptions& options, Signat
   if (options.layout == Layout::files) {
     found = search_files(path);
   } else {
-    found = search_clips(path, options.list, options.reading);
-    if (!options.lq.empty()) lq = search_clips(options.lq, {}, options.reading);
-    if (options.reading != Reading::by_names) {
-      for (FoundClips* side : {&found, &lq}) join_listed_frames(*side);
-    }
+    found = search_clips(path, options.list);
+    if (!options.lq.empty()) lq = search_clips(options.lq);
+    for (FoundClips* side : {&found, &lq}) join_listed_frames(*side);
     std::erase_if(found.clips, [&lq](const FoundClip& clip) {  // LQ may lie inside the HQ folder
       return std::ranges::binary_search(lq.clips, clip.path, {}, &FoundClip::path);
     });
-    split_photo_folders({&found, &lq}, options.layout, /*single_frames=*/false, options.reading);
+    split_photo_folders({&found, &lq}, options.layout, /*single_frames=*/false);
   }
   Dataset dataset;
   search_folder_pairs(found, options, signatures, dataset);
@@ -112,25 +108,6 @@ Dataset find_dataset(const fs::path& path, const DatasetOptions& options, Signat
                             path.string(), dataset.summary));
   }
   return dataset;
-}
-
-std::string describe_new_reading(const fs::path& path, DatasetOptions options) {
-  options.layout = Layout::automatic;
-  options.reading = Reading::checked;
-  const Dataset now = find_dataset(path, options);
-  const FoundClips before = search_files(path);
-  if (!std::ranges::equal(now.clips, before.clips, [](const DatasetClip& a, const FoundClip& b) {
-        return !a.lq && a.hq.path == b.path;
-      })) {
-    return fmt::format("as {}, not as {}", now.summary, describe(before));
-  }
-  for (const FoundClip& clip : before.clips) {
-    throw_if_interrupted();
-    if (clip.kind == FoundClip::Kind::video && is_flagged_interlaced(clip.path)) {
-      return fmt::format("with {} deinterlaced", clip.path.string());
-    }
-  }
-  return {};
 }
 
 }  // namespace oasis::data

@@ -35,8 +35,4 @@ Dataset find_dataset(const std::filesystem::path& path, const DatasetOptions& op
 /// Like the overload above, but without a persistent cache of signatures.
 Dataset find_dataset(const std::filesystem::path& path, const DatasetOptions& options = {});
 
-/// Describes how `Layout::automatic` reads a dataset differently from `Layout::files`; empty if
-/// there is no difference. Opens the dataset's videos.
-std::string describe_new_reading(const std::filesystem::path& path, DatasetOptions options);
-
 }  // namespace oasis::data

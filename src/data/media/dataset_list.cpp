@@ -57,18 +57,10 @@ std::optional<ListedClip> entry_of_fields(const std::string& line, const fs::pat
   return entry;
 }
 
-ListedClip entry_of(const std::string& line, const fs::path& root, Reading reading) {
+ListedClip entry_of(const std::string& line, const fs::path& root) {
   const auto in_root = [&root](const std::string& name) { return root / path_from(name); };
   if (is_there(in_root(line))) return {line, in_root(line)};
-  if (reading != Reading::by_names) {
-    if (const auto entry = entry_of_fields(line, root)) return *entry;
-  } else if (const auto comma = line.find(','); comma != std::string::npos && comma > 0) {
-    const std::string hq = line.substr(0, comma);
-    const auto lq = line.find_first_not_of(' ', comma + 1);
-    if (lq != std::string::npos && is_there(in_root(hq))) {
-      return {hq, in_root(hq), in_root(line.substr(lq))};
-    }
-  }
+  if (const auto entry = entry_of_fields(line, root)) return *entry;
   const std::string name = without_meta_info(line);
   return {name, in_root(name)};
 }
@@ -83,7 +75,7 @@ struct ListRoots {
   std::vector<fs::path> hq, lq;
 };
 
-ListRoots find_roots(const fs::path& root, std::span<const ListedClip> entries, Reading reading) {
+ListRoots find_roots(const fs::path& root, std::span<const ListedClip> entries) {
   constexpr int deepest = 3;
   constexpr std::size_t most_folders = 10'000, tried_entries = 8;
   const auto first = entries.first(std::min(entries.size(), tried_entries));
@@ -93,20 +85,18 @@ ListRoots find_roots(const fs::path& root, std::span<const ListedClip> entries, 
     const bool found_above = !roots.hq.empty();
     std::vector<fs::path> next;
     for (const fs::path& parent : level) {
-      if (found_above && read_marks(parent, true, reading).role != Role::lq) continue;
+      if (found_above && read_marks(parent, true).role != Role::lq) continue;
       const FolderContent content = read_folder(root / parent);
       for (const fs::path& folder : content.folders) {
         const fs::path below = parent / folder.filename();
-        const bool is_lq = read_marks(below, true, reading).role == Role::lq;
+        const bool is_lq = read_marks(below, true).role == Role::lq;
         (count_in(folder, first) == 0 ? next : is_lq ? roots.lq : roots.hq).push_back(below);
       }
     }
     level = std::move(next);
   }
   const auto is_copy = [](const fs::path& hq) { return read_marks(hq, true).format_of_role; };
-  if (reading != Reading::by_names && !std::ranges::all_of(roots.hq, is_copy)) {
-    std::erase_if(roots.hq, is_copy);
-  }
+  if (!std::ranges::all_of(roots.hq, is_copy)) std::erase_if(roots.hq, is_copy);
   return roots;
 }
 
@@ -140,12 +130,11 @@ std::string without_meta_info(const std::string& line) {
                                              : line;
 }
 
-std::vector<ListedClip> read_dataset_list(const fs::path& list, const fs::path& root,
-                                          Reading reading) {
+std::vector<ListedClip> read_dataset_list(const fs::path& list, const fs::path& root) {
   const fs::path base = root.empty() ? list.parent_path() : root;
   std::vector<ListedClip> entries;
   for (const ListedPath& line : read_path_list(list)) {
-    entries.push_back(entry_of(line.name, base, reading));
+    entries.push_back(entry_of(line.name, base));
     entries.back().line = line.line;
   }
   if (std::ranges::all_of(entries, [](const auto& entry) { return entry.name.starts_with('/'); }) ||
@@ -153,7 +142,7 @@ std::vector<ListedClip> read_dataset_list(const fs::path& list, const fs::path& 
     return entries;
   }
   const fs::path searched = base.empty() ? "." : base;
-  const ListRoots roots = find_roots(searched, entries, reading);
+  const ListRoots roots = find_roots(searched, entries);
   if (roots.hq.empty()) return entries;
   const fs::path hq = fullest_root(list, searched, roots.hq, entries);
   std::vector<ListedClip> found;
@@ -164,7 +153,7 @@ std::vector<ListedClip> read_dataset_list(const fs::path& list, const fs::path& 
   };
   add_all_in(hq);
   for (const fs::path& lq : roots.lq) {
-    if (read_marks(lq, true, reading).key == read_marks(hq, true, reading).key) add_all_in(lq);
+    if (read_marks(lq, true).key == read_marks(hq, true).key) add_all_in(lq);
   }
   return found;
 }

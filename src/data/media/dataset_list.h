@@ -5,8 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "data/layout.h"
-
 namespace oasis::data {
 
 struct ListedClip {
@@ -25,6 +23,6 @@ std::string without_meta_info(const std::string& line);
 /// the LQ counterparts of the subfolder that has them. Throws `oasis::Error` if several subfolders
 /// match equally well.
 std::vector<ListedClip> read_dataset_list(const std::filesystem::path& list,
-                                          const std::filesystem::path& root, Reading reading);
+                                          const std::filesystem::path& root);
 
 }  // namespace oasis::data

@@ -1,7 +1,5 @@
 #include "data/media/folder_pairs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -75,13 +73,7 @@ void search_folder_pairs(FoundClips& found, const DatasetOptions& options, Signa
     }
     const bool is_one_clip = inner.clips.size() == 1 && inner.clips[0].hq.path == line.path &&
                              inner.clips[0].lq.value_or(line).path == line.lq;
-    if (is_one_clip || options.reading != Reading::checked) {
-      if (!is_one_clip) {
-        dataset.warnings.push_back(fmt::format(
-            "{} and {} are read as one clip, as by the release that began this work; in a new "
-            "output folder, their clips are paired one by one",
-            line.path.string(), line.lq.string()));
-      }
+    if (is_one_clip) {
       found.clips.push_back(std::move(line));
       continue;
     }

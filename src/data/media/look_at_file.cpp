@@ -151,16 +151,6 @@ std::vector<std::int64_t> find_cuts(const Clip& clip) {
               fmt::format("{}: {}", clip.path.string(), found.problem->detail));
 }
 
-bool is_flagged_interlaced(const fs::path& video) {
-  try {
-    media::RandomAccessReader reader(video, clip_reading());
-    media::Frame frame;
-    return reader.next(frame) && reader.met_interlacing();
-  } catch (const Error&) {
-    return false;  // indexing reports the error
-  }
-}
-
 Found look_at(const fs::path& path, bool pass_hdr, bool may_deinterlace,
               const FramesIndexed& progress) {
   try {

@@ -39,7 +39,4 @@ bool still_opens(const Clip& clip);
 /// The scene cuts of a clip without `cuts_known`. Throws `oasis::Error` (unreadable_input).
 std::vector<std::int64_t> find_cuts(const Clip& clip);
 
-/// Whether a video can be opened, and its header or first frame says that it is interlaced.
-bool is_flagged_interlaced(const std::filesystem::path& video);
-
 }  // namespace oasis::data

@@ -20,7 +20,6 @@ struct MarkRule {
   Role role;
   /// The word is a mark only in folder names; in a file name it is an ordinary word.
   bool folders_only;
-  Reading since = Reading::by_names;
 };
 
 const std::vector<MarkRule>& mark_rules() {
@@ -35,9 +34,9 @@ const std::vector<MarkRule>& mark_rules() {
       {std::regex("seed[0-9]+|video|resolution|unknown|mild|difficult|wild|comp"), Role::none,
        true},
       // MVSR4x has wide and tele; UDM10 and SPMCS have truth, and blur4 or input4.
-      {std::regex("wide|(?:blur|input)([1-8])"), Role::lq, true, Reading::by_likeness},
-      {std::regex("tele|truth"), Role::hq, true, Reading::by_likeness},
-      {std::regex("ycbcr"), Role::none, true, Reading::by_likeness}};
+      {std::regex("wide|(?:blur|input)([1-8])"), Role::lq, true},
+      {std::regex("tele|truth"), Role::hq, true},
+      {std::regex("ycbcr"), Role::none, true}};
   return rules;
 }
 
@@ -47,11 +46,6 @@ const std::regex& glued_scale() {
 }
 
 constexpr std::size_t kLongestMark = 64;
-
-struct NameRules {
-  Reading reading = Reading::checked;
-  Names ordinary = {};  ///< words, in lower case, that only seem to end in a scale
-};
 
 std::vector<std::string> words_of(const std::string& text) {
   constexpr const char* separators = "_-. ";
@@ -69,8 +63,9 @@ void append_word(std::string& text, const std::string& word, char separator) {
   text += word;
 }
 
-/// Parses the marks of one path component, a folder or file name.
-MarkedName marks_of_part(const std::string& part, bool is_folder, const NameRules& rules) {
+/// Parses the marks of one path component, a folder or file name. `ordinary` has the words, in
+/// lower case, that only seem to end in a scale.
+MarkedName marks_of_part(const std::string& part, bool is_folder, const Names& ordinary) {
   MarkedName marks;
   for (const std::string& word : words_of(part)) {
     if (word.size() > kLongestMark || word.find_first_not_of("0123456789") == std::string::npos) {
@@ -80,8 +75,7 @@ MarkedName marks_of_part(const std::string& part, bool is_folder, const NameRule
     const std::string lower = config::small_letters(word);
     std::smatch found;
     const auto rule = std::ranges::find_if(mark_rules(), [&](const MarkRule& each) {
-      return each.since <= rules.reading && (is_folder || !each.folders_only) &&
-             std::regex_match(lower, found, each.word);
+      return (is_folder || !each.folders_only) && std::regex_match(lower, found, each.word);
     });
     if (rule != mark_rules().end()) {
       append_word(marks.variant, lower, '_');
@@ -89,7 +83,7 @@ MarkedName marks_of_part(const std::string& part, bool is_folder, const NameRule
       marks.other_format = marks.other_format || lower == "video" || lower == "ycbcr";
       marks.role = std::max(marks.role, rule->role);  // REDS: train_sharp_bicubic is LQ
       marks.plain_role = marks.plain_role || (rule->role != Role::none && !rule->folders_only);
-    } else if (!rules.ordinary.contains(lower) && std::regex_match(lower, found, glued_scale())) {
+    } else if (!ordinary.contains(lower) && std::regex_match(lower, found, glued_scale())) {
       marks.scale = std::stoll(found[2]);
       append_word(marks.key, word.substr(0, found[1].str().size()), '_');
       append_word(marks.variant, lower.substr(found[1].str().size()), '_');
@@ -151,13 +145,13 @@ NameFits fits_by_name(const Names& ours, const Names& theirs) {
   return fits;
 }
 
-MarkedName marks_of_path(const std::string& name, bool is_folder, const NameRules& rules) {
+MarkedName marks_of_path(const std::string& name, bool is_folder, const Names& ordinary) {
   const std::filesystem::path path = name;
   MarkedName marks;
   bool certain = false;
   for (auto part = path.begin(); part != path.end(); ++part) {
     const bool folder = is_folder || std::next(part) != path.end();
-    const MarkedName own = marks_of_part(part->string(), folder, rules);
+    const MarkedName own = marks_of_part(part->string(), folder, ordinary);
     const std::string parent = marks.key;
     append_word(marks.key, own.key, '/');
     append_word(marks.variant, own.variant, '/');
@@ -196,7 +190,7 @@ Names find_ordinary_words(const std::vector<ClipName>& names,
 /// (HQ or LQ) hold marks and the rest is taken literally. Scale folders such as X4 remain marks.
 class LiteralReadings {
  public:
-  explicit LiteralReadings(const NameRules& rules) : rules_(rules) {}
+  explicit LiteralReadings(const Names& ordinary) : ordinary_(ordinary) {}
 
   /// Returns the parses of `name`, except those with the same marks as `whole`, which is the parse
   /// of the entire name.
@@ -233,17 +227,17 @@ class LiteralReadings {
  private:
   const MarkedName& folders(const std::string& path) {
     const auto [marks, is_new] = folders_.try_emplace(path);
-    if (is_new) marks->second = marks_of_path(path, true, rules_);
+    if (is_new) marks->second = marks_of_path(path, true, ordinary_);
     return marks->second;
   }
 
-  const NameRules& rules_;
+  const Names& ordinary_;
   std::map<std::string, MarkedName> folders_;
 };
 
-void pair_identical_names(const std::vector<ClipName>& names, const NameRules& rules,
+void pair_identical_names(const std::vector<ClipName>& names, const Names& ordinary,
                           std::vector<MarkedName>& marks) {
-  LiteralReadings literal(rules);
+  LiteralReadings literal(ordinary);
   std::multimap<std::string, std::pair<std::size_t, MarkedName>> hq_by_key;
   std::vector<std::pair<std::size_t, MarkedName>> lq;
   for (std::size_t i = 0; i < names.size(); ++i) {
@@ -272,26 +266,24 @@ void pair_identical_names(const std::vector<ClipName>& names, const NameRules& r
 
 }  // namespace
 
-MarkedName read_marks(const std::string& name, bool is_folder, Reading reading) {
-  return marks_of_path(name, is_folder, {reading});
+MarkedName read_marks(const std::string& name, bool is_folder) {
+  return marks_of_path(name, is_folder, {});
 }
 
-std::vector<MarkedName> read_all_marks(const std::vector<ClipName>& names, Reading reading) {
-  NameRules rules{reading};
+std::vector<MarkedName> read_all_marks(const std::vector<ClipName>& names) {
+  Names ordinary;
   std::vector<MarkedName> marks(names.size());
   const auto read_each = [&] {
     for (std::size_t i = 0; i < names.size(); ++i) {
-      marks[i] = marks_of_path(names[i].name, names[i].is_folder, rules);
+      marks[i] = marks_of_path(names[i].name, names[i].is_folder, ordinary);
       if (names[i].role != Role::none) marks[i].role = names[i].role;
     }
   };
   read_each();
-  if (reading == Reading::by_names || std::ranges::count(marks, Role::lq, &MarkedName::role) == 0) {
-    return marks;
-  }
-  rules.ordinary = find_ordinary_words(names, marks);
-  if (!rules.ordinary.empty()) read_each();
-  pair_identical_names(names, rules, marks);
+  if (std::ranges::count(marks, Role::lq, &MarkedName::role) == 0) return marks;
+  ordinary = find_ordinary_words(names, marks);
+  if (!ordinary.empty()) read_each();
+  pair_identical_names(names, ordinary, marks);
   return marks;
 }
 

@@ -6,8 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "data/layout.h"
-
 /// Parses "marks": the parts of folder and file names that give a clip's role (HQ or LQ), scale or
 /// variant, as in "LR_bicubic/X4/0801x4" and "baby_HR".
 namespace oasis::data {
@@ -28,7 +26,7 @@ struct MarkedName {
 };
 
 /// Parses the marks of `name`, a relative path without extension.
-MarkedName read_marks(const std::string& name, bool is_folder, Reading reading = Reading::checked);
+MarkedName read_marks(const std::string& name, bool is_folder);
 
 struct ClipName {
   std::string name;  ///< a relative path without extension
@@ -38,7 +36,7 @@ struct ClipName {
 
 /// Parses the marks of all clips of a dataset. Text that an HQ and an LQ name have in common is not
 /// a mark: GT/box1 and LQ/box1 are the clip "box1", not "bo" at scale 1.
-std::vector<MarkedName> read_all_marks(const std::vector<ClipName>& names, Reading reading);
+std::vector<MarkedName> read_all_marks(const std::vector<ClipName>& names);
 
 /// Maps each name of `ours` to its partner in `theirs`: the same name, else one that differs by a
 /// suffix (clip1_x4 and clip1), else one that differs by marks (a_LR and a_HR). The last two rules

@@ -70,7 +70,7 @@ class Pairing {
         names.push_back({clip.stem(), clip.kind == FoundClip::Kind::frames, role});
       }
     }
-    std::vector<MarkedName> marks = read_all_marks(names, options_.reading);
+    std::vector<MarkedName> marks = read_all_marks(names);
     const bool one_each = found.clips.size() == 1 && lq.clips.size() == 1;
     Exclusion exclusion(options_.exclude);
     for (std::size_t i = 0; i < clips.size(); ++i) {
@@ -119,7 +119,7 @@ class Pairing {
     std::vector<ClipRefs> pairs;
     pairs.reserve(guesses.size());
     for (const auto& [hq, lq] : guesses) pairs.emplace_back(hq->clip, lq->clip);
-    const auto verdicts = judge_pairs(pairs, options_.content_check(), signatures_);
+    const auto verdicts = judge_pairs(pairs, options_.check, signatures_);
     for (std::size_t i = 0; i < guesses.size(); ++i) {
       if (verdicts[i] != PairVerdict::undecided) guesses[i].second->verdict = verdicts[i];
     }
@@ -185,9 +185,8 @@ class Pairing {
   /// also applies to datasets without LQ.
   bool repeats_in_other_format(const Version& hq) const {
     const MarkedName& best = hq_by_key_.at(hq.marks.key)->marks;
-    return options_.reading != Reading::by_names && hq.marks.role == Role::hq &&
-           hq.marks.other_format && hq.marks.format_of_role && best.role == Role::hq &&
-           !best.other_format;
+    return hq.marks.role == Role::hq && hq.marks.other_format && hq.marks.format_of_role &&
+           best.role == Role::hq && !best.other_format;
   }
 
   void add_hq(Version& hq) {

@@ -102,13 +102,12 @@ void add_photos(const FoundClip& folder, const std::string& prefix, std::vector<
 
 }  // namespace
 
-void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
-                         Reading reading) {
+void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames) {
   const bool one_each =
       std::ranges::all_of(sides, [](const FoundClips* side) { return side->clips.size() <= 1; });
-  const auto key_of = [one_each, reading](const FoundClip& clip) -> std::string {
+  const auto key_of = [one_each](const FoundClip& clip) -> std::string {
     if (one_each || clip.relative.empty()) return ".";
-    return read_marks(clip.stem(), clip.kind == FoundClip::Kind::frames, reading).key;
+    return read_marks(clip.stem(), clip.kind == FoundClip::Kind::frames).key;
   };
   std::map<std::string, FolderVersions> all;
   for (const FoundClips* side : sides) {
@@ -119,8 +118,7 @@ void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, b
         versions.has_video = true;
         continue;
       }
-      const bool decides =
-          side == sides.front() && read_marks(clip.stem(), true, reading).role != Role::lq;
+      const bool decides = side == sides.front() && read_marks(clip.stem(), true).role != Role::lq;
       versions.folders.insert(decides ? versions.folders.begin() : versions.folders.end(), &clip);
     }
   }

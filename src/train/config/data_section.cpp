@@ -82,9 +82,7 @@ DataConfig read_data(const ConfigNode& node, bool has_samples) {
     }
     if (data.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
   }
-  bool check_content = true;
-  read(node, "check_content", check_content);
-  if (node.has("check_content")) data.check_content = check_content;
+  read(node, "check_content", data.check_content);
   if (node.has("exclude")) {
     data.train_options.exclude =
         node.is_list("exclude") ? node.texts("exclude") : std::vector{node.text("exclude")};

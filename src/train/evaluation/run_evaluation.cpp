@@ -60,7 +60,7 @@ std::unique_ptr<eval::RepeatedEvaluation> make_evaluator(const TrainConfig& conf
   job.model.scene.color_fix = "none";  // the default of oasis-eval
   job.datasets = config.evaluation->datasets;
   job.output = config.output / "evaluation";
-  job.check_content = leads && config.data.check_content.value_or(true);
+  job.check_content = leads && config.data.check_content;
   return std::make_unique<eval::RepeatedEvaluation>(
       job, evaluation_options(*config.evaluation),
       leads ? is_new_to_run(run) : [](const std::string&) { return false; });

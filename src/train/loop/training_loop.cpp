@@ -79,7 +79,8 @@ Trainer::Loop::Loop(const StoredRun& stored, TrainConfig config,
   state_.adapter = config_.adapter;
   state_.precision = config_.precision;
   state_.layout = to_string(config_.dataset({}).layout);
-  state_.reading = static_cast<int>(config_.data.reading);
+  state_.reading = data::kClipRules;
+  state_.holds_out_look_alikes = config_.data.holds_out_look_alikes;
   state_.held_out = config_.data.held_out;
   state_.degradation = {config_.degradation, config_.degradation_hash};
   // Packed samples were degraded elsewhere, and a program's own samples may need no degradation.

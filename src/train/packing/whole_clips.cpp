@@ -187,10 +187,10 @@ class EvaluationSet {
   void write_list() const {
     Json clips = Json::array();
     for (const auto& [name, entry] : listed_) clips.push_back(entry);
-    const Json json = {{"program", version()},   {"seed", config_.seed},
-                 {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
-                 {"reading", static_cast<int>(config_.data.reading)},
-                 {"clips", clips}};
+    const Json json = {
+        {"program", version()},        {"seed", config_.seed},
+        {"stage", config_.stage},      {"layout", to_string(config_.dataset({}).layout)},
+        {"reading", data::kClipRules}, {"clips", clips}};
     write_file(folder_ / "set.json", json.dump(1) + "\n");
     if (!has_index_) return;
     for (const char* cache : {"index.json", "signatures.cache"}) fs::remove(folder_ / cache);
@@ -347,21 +347,23 @@ class EvaluationSet {
   bool has_index_ = false;
 };
 
-/// Whether an earlier release began the set. `EvaluationSet` reports a damaged list.
-bool predates_layouts(const fs::path& folder) {
-  if (!fs::exists(folder / "set.json")) return fs::exists(folder / "lq");
-  std::string layout;
-  failure_of([&] { layout = read_json<Json>(folder / "set.json").value("layout", "files"); });
-  return layout == "files";
-}
-
-/// Returns the number of the `Reading` with which the set was begun, or 0 for a new set.
-int recorded_reading(const fs::path& folder) {
-  constexpr int by_names = static_cast<int>(data::Reading::by_names);
-  if (!fs::exists(folder / "set.json")) return fs::exists(folder / "lq") ? by_names : 0;
-  int reading = 0;
-  failure_of([&] { reading = read_json<Json>(folder / "set.json").value("reading", by_names); });
-  return reading;
+/// Warns if an earlier release began the set in `folder`. A set that was begun with the layout
+/// `files` keeps it unless `config` chooses otherwise: its clips were not deinterlaced, and new LQ
+/// variants must fit the stored HQ clips. `EvaluationSet` reports a damaged list.
+void resume_set(const fs::path& folder, DataConfig& config) {
+  if (!fs::exists(folder / "set.json") && !fs::exists(folder / "lq")) return;
+  std::string layout = "files";
+  int rules = 0;
+  failure_of([&] {
+    const Json record = read_json<Json>(folder / "set.json");
+    layout = record.value("layout", layout);
+    rules = record.value("reading", rules);
+  });
+  if (rules < data::kClipRules) log_warning(earlier_rules_warning(folder));
+  const data::DatasetOptions& paths = config.train_options;
+  if (layout == "files" && !config.layout && paths.lq.empty() && paths.list.empty()) {
+    config.layout = data::Layout::files;
+  }
 }
 
 /// Returns `data.threads`. If that is `auto`, each thread must have the RAM for the largest clip.
@@ -414,12 +416,7 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
 int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
                       const WholeClipOptions& options, bool resume) {
   TrainConfig config = requested;
-  if (predates_layouts(folder)) keep_released_layout(config, folder);
-  const int reading = recorded_reading(folder);
-  keep_recorded_reading(config, reading);
-  if (reading == static_cast<int>(data::Reading::by_names)) {
-    keep_released_reading(config, folder, /*whole_clips=*/true);
-  }
+  resume_set(folder, config.data);
   if (config.degradation == "bicubic" && options.seeds > 1) {
     throw Error(ExitCode::usage,
                 "--seeds must be 1 with degradation: bicubic, which is deterministic");

@@ -34,14 +34,9 @@ std::pair<Settings, Settings> settings_then_and_now(const StoredRun& run,
   Settings before = stored_settings(run, config.start), now = config.settings;
   for (auto& [key, setting] : now) setting.value = as_recorded(setting.value);
   if (!run.state) return {before, now};
-  // A run of an early release keeps that release's rules for finding clips, until these keys are
-  // set.
-  if (config.data.layout && (run.state->layout.empty() || run.state->layout == "files")) {
+  // The first releases had no key for the layout, and read every file as an HQ clip.
+  if (run.state->layout.empty() || run.state->layout == "files") {
     before["data.layout"].value = "files";
-  }
-  if (config.data.check_content &&
-      run.state->reading == static_cast<int>(data::Reading::by_names)) {
-    before["data.check_content"].value = "false";
   }
   return {before, now};
 }

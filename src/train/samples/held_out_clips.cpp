@@ -78,7 +78,7 @@ void report_held_out(const TrainConfig& config, const std::vector<data::HeldOutC
   }
   if (!is_all || clips.empty()) return;
   const bool key_helps =
-      config.data.check_content != false &&
+      config.data.check_content &&
       (data::packed_shards(config.data.train).empty() ||
        std::ranges::all_of(clips, [](const auto& clip) { return clip.key == data::kTestSetsKey; }));
   throw Error(ExitCode::usage,

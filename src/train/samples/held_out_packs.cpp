@@ -247,7 +247,7 @@ HeldOutOfPacks hold_out_of_packs(const TrainConfig& config, const Warn& warn) {
   hold_out_set(sources, validation, data::kValidationKey, warn);
   const std::vector<fs::path> test_clips = with_test_clips({}, config).test_clips;
   hold_out_set(sources, test_clips, data::kTestSetsKey, warn);
-  hold_out_sources(sources, test_clips, /*allows_trial=*/data.check_content == false, warn);
+  hold_out_sources(sources, test_clips, /*allows_trial=*/!data.check_content, warn);
   if (!sources.guessed.empty()) {
     warn(fmt::format(
         "a validation or test clip is among packed clips of equal size, and their pack does not "

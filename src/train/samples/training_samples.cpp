@@ -21,7 +21,6 @@
 #include "core/progress.h"
 #include "core/threads.h"
 #include "data/media/checks/checked_dataset.h"
-#include "data/media/dataset.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
 #include "data/sample_loader.h"
@@ -140,8 +139,11 @@ std::string describe_clips(const TrainConfig& config) {
 }
 
 /// Checks and records what the first `samples` of a pack are cut from. `adds`: some are missing.
+/// `same_clips`: the stored samples were drawn from the same list of clips.
 void record_sources(const std::filesystem::path& folder, const TrainConfig& config,
-                    std::size_t samples, bool adds) {
+                    std::size_t samples, bool adds, bool same_clips) {
+  // Training takes a list of clips as complete, so none is begun that would lack the earlier ones.
+  if (!same_clips && data::recorded_clips(folder).empty()) return;
   std::vector<InputIdentity> inputs;
   for (const auto& shard : data::packed_shards(config.data.train)) {
     inputs.emplace_back(shard, media::is_image_file);
@@ -158,7 +160,7 @@ void record_sources(const std::filesystem::path& folder, const TrainConfig& conf
     hq_inputs[path] = inputs.emplace_back(clip.path, media::is_image_file);
     if (clip.lq) inputs.emplace_back(clip.lq->path, media::is_image_file);
   }
-  data::require_same_inputs(folder, inputs, config.data.threads);
+  if (same_clips) data::require_same_inputs(folder, inputs, config.data.threads);
   if (!adds || sampled.empty()) return;
   data::PackedHashes hashes;
   for (const auto& [path, input] : hq_inputs) hashes[path] = input.content();
@@ -191,15 +193,21 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
       {"data.extra_frames", fmt::format("{}", data.extra_frames)},
       {"data.flip", fmt::format("{}", data.flip)},
       {"data.turn", fmt::format("{}", data.turn)}};
-  // Absent from the records of earlier releases, which had only these values.
+  settings[data::kReadingSetting] = fmt::to_string(data::kClipRules);
   const data::Layout layout = config.dataset({}).layout;
   if (layout != data::Layout::files) settings[data::kLayoutSetting] = to_string(layout);
-  if (data.reading != data::Reading::by_names) {
-    settings[data::kReadingSetting] = fmt::format("{}", static_cast<int>(data.reading));
-  }
   if (!packed) settings.merge(frame_order_settings(data));
   if (config.scale != 4) settings["scale"] = fmt::format("{}", config.scale);
   return settings;
+}
+
+/// Replaces the `settings` that depend on the rules for finding clips by those that the pack in
+/// `folder` has recorded, so that other rules do not count as a change.
+void take_recorded_clips(const std::filesystem::path& folder, data::PackSettings& settings) {
+  for (const char* key : {data::kReadingSetting, data::kLayoutSetting, "data.train"}) {
+    settings[key] = data::recorded_setting(folder, key).value_or("");
+    if (settings[key].empty()) settings.erase(key);
+  }
 }
 
 /// The settings of a pack of a program's own samples. The files behind them are unknown, so the
@@ -264,51 +272,12 @@ void advise_on_hdr(const data::ClipIndex& index) {
             data::counted(count, "HDR clip"));
 }
 
-void keep_released_layout(TrainConfig& config, const std::filesystem::path& what) {
-  DataConfig& data = config.data;
-  for (const auto* options : {&data.train_options, &data.validation_options}) {
-    if (data.layout || !options->lq.empty() || !options->list.empty()) return;
-  }
-  data.layout = data::Layout::files;
-  for (const auto& path : {data.train, data.validation}) {
-    if (path.empty() || !data::packed_shards(path).empty()) continue;
-    const std::string reading = data::describe_new_reading(path, config.dataset({}));
-    if (reading.empty()) continue;
-    log::warn(
-        "{} is now read differently: {}. {} was begun by an earlier release and keeps the old "
-        "reading (data.layout: files)",
-        path.string(), reading, what.string());
-  }
-}
-
-void keep_released_reading(TrainConfig& config, const std::filesystem::path& what,
-                           bool whole_clips) {
-  if (config.data.check_content == true) return;
-  config.data.reading = data::Reading::by_names;
-  data::IndexOptions training = training_indexing(config), validation;
-  validation.dataset = training.validation_options;
-  if (whole_clips) {
-    training.validation.clear();
-    training.pairs = false;
-  }
-  const std::filesystem::path cache = whole_clips ? "" : config.output;
-  if (!whole_clips) std::filesystem::create_directories(cache);
-  for (const auto& [path, options] :
-       {std::pair(config.data.train, training), std::pair(training.validation, validation)}) {
-    if (path.empty() || !data::packed_shards(path).empty()) continue;
-    const std::string reading = data::describe_checked_reading(path, options, cache);
-    if (reading.empty()) continue;
-    log::warn(
-        "{} is now read differently: {}. {} was begun by an earlier release and keeps the old "
-        "reading, unless you set data.check_content=true",
-        path.string(), reading, what.string());
-  }
-}
-
-void keep_recorded_reading(TrainConfig& config, int number) {
-  for (const auto reading : {data::Reading::by_likeness, data::Reading::whole_folders}) {
-    if (number == static_cast<int>(reading)) config.data.reading = reading;
-  }
+std::string earlier_rules_warning(const std::filesystem::path& folder) {
+  return fmt::format(
+      "{} was begun by an earlier release. It keeps all that it has, and continues with today's "
+      "rules for finding and pairing clips, which may give other samples. To adjust them, set "
+      "data.layout or data.check_content",
+      folder.string());
 }
 
 void report_warnings(const data::ClipIndex& index, const Warn& warn, const std::string& key,
@@ -478,6 +447,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
       const std::int64_t end = next_shard(first, /*complete=*/true);
       for_each_sample(source, first, end, config.data.threads, "packing",
                       [&](data::TrainingSample sample) {
+                        if (writer.has(sample.uid)) return;
                         if (taught) sample.hq = teacher.enlarge(sample.lq);
                         writer.add(sample, sample.uid);
                       });
@@ -491,19 +461,19 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
     add_missing_shards(own);
     return;
   }
-  if (data::recorded_setting(folder, data::kLayoutSetting) == "")
-    keep_released_layout(config, folder);
-  const auto reading = data::recorded_setting(folder, data::kReadingSetting);
-  if (reading == "") keep_released_reading(config, folder, /*whole_clips=*/false);
-  keep_recorded_reading(config, std::atoi(reading.value_or("").c_str()));
+  const auto rules = data::recorded_setting(folder, data::kReadingSetting);
+  const bool has_earlier_rules = rules && std::atoi(rules->c_str()) < data::kClipRules;
+  if (has_earlier_rules && first < count) log_warning(earlier_rules_warning(folder));
+  config.data.holds_out_look_alikes = rules == "2";
   const auto source = make_source_and_size_loader(config);
   data::PackSettings settings = sample_settings(config, *source);
   if (taught) settings["teacher"] = teacher.identity;
   constexpr const char* teacher_key = "teacher's settings in model.yaml";
   const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";
   if (taught && !unrecorded) settings[teacher_key] = teacher.settings.text();
-  // Whether the new reading continues an old folder is decided by its clips alone.
-  if (reading == "") settings.erase(data::kReadingSetting);
+  const bool same_clips =
+      !has_earlier_rules || data::recorded_setting(folder, "data.train") == settings["data.train"];
+  if (has_earlier_rules) take_recorded_clips(folder, settings);
   data::require_same_settings(folder, settings);
   if (!resume && data::holds_shards(folder) && data::packed_shards(config.data.train).empty()) {
     const auto pipeline = make_pipeline(config);
@@ -512,7 +482,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
     }
   }
   if (unrecorded) teacher.settings.accepts("", "pack into another folder");
-  record_sources(folder, config, count, /*adds=*/first < count);
+  record_sources(folder, config, count, /*adds=*/first < count, same_clips);
   add_missing_shards(source);
 }
 

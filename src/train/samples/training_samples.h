@@ -39,18 +39,8 @@ std::string fitting_settings(const data::ClipIndex& index);
 /// If clips were skipped because they are HDR, warns and names the key that admits them.
 void advise_on_hdr(const data::ClipIndex& index);
 
-/// What an earlier release began keeps `Layout::files`, unless `config` names a layout, so that its
-/// samples stay the same. Warns where today's detection would read the data differently. `what`:
-/// the run or folder, for that warning.
-void keep_released_layout(TrainConfig& config, const std::filesystem::path& what);
-
-/// Likewise it keeps `Reading::by_names`, unless `data.check_content` is set to true.
-/// `whole_clips`: only the HQ clips of `data.train` are used.
-void keep_released_reading(TrainConfig& config, const std::filesystem::path& what,
-                           bool whole_clips);
-
-/// Keeps the `Reading` that a run or folder recorded as `number`, if it is one with content checks.
-void keep_recorded_reading(TrainConfig& config, int number);
+/// Returns the warning for a run, pack or test set that was begun before `data::kClipRules`.
+std::string earlier_rules_warning(const std::filesystem::path& folder);
 
 /// Gives `warn` the first ten of `ClipIndex::warnings`, a count of the rest, and the summary of its
 /// findings. `key` and `exclude` are those of `data::summarise`.

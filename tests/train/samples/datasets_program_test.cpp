@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "../small_run.h"
+#include "checkpoint/safetensors.h"
+#include "data/pack_record.h"
 #include "model/model_folder.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
@@ -17,8 +19,11 @@
 namespace oasis::train {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
+
+constexpr const char* kEarlier = "was begun by an earlier release";
 
 class DatasetPrograms : public test::FolderTest {
  protected:
@@ -66,8 +71,7 @@ class DatasetPrograms : public test::FolderTest {
     std::ranges::transform(curve, values.begin(), &Curve::value_type::second);
     return values;
   }
-  /// Removes the key at `pointer` from a JSON file, to imitate a release from before dataset
-  /// layouts.
+  /// Removes the key at `pointer` from a JSON file, to imitate an earlier release.
   void forget(const std::string& file, const std::string& pointer) const {
     auto json = nlohmann::json::parse(read_file(file));
     const nlohmann::json::json_pointer key(pointer);
@@ -127,53 +131,71 @@ TEST_F(DatasetPrograms, AMismatchedPairEndsTheRunBeforeItsFirstStep) {
   EXPECT_FALSE(std::filesystem::exists(folder_ / "run/log.csv"));
 }
 
-TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsItsReadingAndSaysSo) {
+TEST_F(DatasetPrograms, ARunOfAnEarlierReleaseContinuesByTodaysRulesAndSaysSoOnce) {
   add_clip("set/a/%d.png");
-  const std::string photos = "--set data.stills=motion --resume ";
-  ASSERT_EQ(train("oasis", photos + "--set data.layout=files"), 0) << said();
-  forget("run/checkpoints/step-00000002/state.json", "/layout");
-  for (const char* steps : {"--set train.steps=3", "--set train.steps=4"}) {
-    ASSERT_EQ(train("oasis", photos + steps), 0) << said();
-    EXPECT_THAT(said(), HasSubstr("now read differently: as 1 folder of frames, not as 7 photos"));
-    EXPECT_THAT(said(), HasSubstr("7 clips to train on"));
-  }
-  ASSERT_EQ(train("oasis", photos + "--set train.steps=5 --set data.layout=auto"), 0) << said();
-  EXPECT_THAT(said(), HasSubstr("1 clips to train on"));
-
-  const std::string pack = "oasis-data pack packed --config oasis.yaml --set data.stills=motion ";
-  ASSERT_EQ(run(pack + "--samples 1 --set data.layout=files"), 0) << said();
-  EXPECT_THAT(read_file("packed/samples.json"), Not(HasSubstr("layout"))) << "as released";
-  ASSERT_EQ(run(pack + "--samples 2"), 0) << said();
-  EXPECT_THAT(said(), HasSubstr("now read differently"));
+  const std::string steps = "--set data.stills=motion --resume --set train.steps=";
+  ASSERT_EQ(train("compact", steps + "2 --set data.layout=files"), 0) << said();
+  ASSERT_EQ(train("compact", steps + "3 --set data.layout=files"), 0) << said();
+  EXPECT_THAT(said(), AllOf(HasSubstr(": 7 clips to train on"), Not(HasSubstr(kEarlier))));
+  forget("run/checkpoints/step-00000003/state.json", "/layout");
+  forget("run/checkpoints/step-00000003/state.json", "/reading");
+  ASSERT_EQ(train("compact", steps + "4"), 0) << said();
+  EXPECT_THAT(said(), AllOf(HasSubstr(": 1 clips to train on"), HasSubstr(kEarlier),
+                            HasSubstr("resuming from step 3")));
+  ASSERT_EQ(train("compact", steps + "5"), 0) << said();
+  EXPECT_THAT(said(), AllOf(HasSubstr(": 1 clips to train on"), Not(HasSubstr(kEarlier))));
 }
 
-TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsAListsFoldersAsOneClip) {
-  add_clip("big/%d.png");
-  add_clip("small/%d.png", "24x18");
-  write_file("list.txt", "big, small\n");
-  const auto date_back = [&](const std::string& file) {
-    ASSERT_EQ(shell(R"(sed -i -E 's/("reading": ?"?)4/\13/' )" + file), 0);
-  };
-  const std::string list = " --set data.train=list.txt --set data.stills=motion ";
-  const std::string photos = list + "--set data.layout=photos ";
-  ASSERT_EQ(train("compact", list), 0) << said();
-  EXPECT_THAT(said(),
-              ::testing::AllOf(HasSubstr(": 1 clips to train"), Not(HasSubstr("one clip"))));
-  date_back("run/checkpoints/step-00000002/state.json");
-  for (const char* steps : {"--resume --set train.steps=3", "--resume --set train.steps=4"}) {
-    ASSERT_EQ(train("compact", photos + steps), 0) << said();
-    EXPECT_THAT(said(), HasSubstr("big and small are read as one clip"));
-    EXPECT_THAT(said(), HasSubstr(": 1 clips to train on"));
-  }
-  ASSERT_EQ(train("compact", photos + "--out new"), 0) << said();
-  EXPECT_THAT(said(), HasSubstr(": 7 clips to train on"));
+TEST_F(DatasetPrograms, APackOfAnEarlierReleaseKeepsItsSamplesAndGetsNewOnesByTodaysRules) {
+  add_clip("set/a/%d.png");
+  const std::string pack = "oasis-data pack packed --config compact.yaml --set data.stills=motion ";
+  ASSERT_EQ(run(pack + "--samples 1 --set data.layout=files"), 0) << said();
+  EXPECT_EQ(run(pack + "--samples 2"), 2) << "today's packs refuse other clips";
+  forget("packed/samples.json", "/made_from/reading");
+  const auto shard = folder_ / "packed/samples-000000.safetensors";
+  const at::Tensor stored = checkpoint::load_safetensors(shard).at("hq.00000000").clone();
+  ASSERT_EQ(run(pack + "--samples 2"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr(kEarlier));
+  const auto extended = checkpoint::read_safetensors(shard);
+  EXPECT_TRUE(extended.tensors().at("hq.00000000").equal(stored));
+  EXPECT_THAT(extended.metadata().at("origin.00000000"), HasSubstr(".png frame "));
+  EXPECT_THAT(extended.metadata().at("origin.00000001"), ::testing::StartsWith("a frame "));
+  EXPECT_EQ(data::recorded_clips(folder_ / "packed").size(), 2U) << "the photo and the folder";
+  EXPECT_EQ(run(pack + "--samples 3 --set seed=7"), 2);
+}
 
-  const std::string pack = "oasis-data pack packed --config compact.yaml" + list;
-  ASSERT_EQ(run(pack + "--samples 1 --set data.layout=frames"), 0) << said();
-  date_back("packed/samples.json");
-  ASSERT_EQ(shell("sed -i '/data.layout/s/frames/photos/' packed/samples.json"), 0);
-  EXPECT_EQ(run(pack + "--samples 2 --set data.layout=photos"), 0) << said();
-  EXPECT_THAT(said(), HasSubstr(": 1 clips to train on"));
+TEST_F(DatasetPrograms, AValidationClipInAPackOfAnEarlierReleaseIsStillNoticed) {
+  add_scene("set/a.mkv", 1);
+  add_scene("set/b.mkv", 2);
+  const std::string pack = "oasis-data pack packed --config compact.yaml --samples ";
+  ASSERT_EQ(run(pack + "2"), 0) << said();
+  for (const char* key : {"/made_from/reading", "/clips", "/names", "/hashes", "/inputs"}) {
+    forget("packed/samples.json", key);
+  }
+  const std::string validation = " --set data.validation=set/b.mkv";
+  ASSERT_EQ(run(pack + "3" + validation), 0) << said();
+  ASSERT_EQ(train("compact", "--set data.train=packed" + validation), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("packed clips are named like those of data.validation"));
+}
+
+TEST_F(DatasetPrograms, ASetOfAnEarlierReleaseGetsVariantsThatFitItsClips) {
+  make_clip("set/a.mkv",
+            "-f lavfi -i testsrc2=size=96x72:rate=50 -vf interlace -frames:v 5 -c:v ffv1");
+  const std::string whole = "oasis-data pack whole --config compact.yaml --whole";
+  ASSERT_EQ(run(whole + " --set data.layout=files"), 0) << said();
+  const auto pixels = [&] {
+    EXPECT_EQ(shell("ffmpeg -v error -i whole/lq/seed0/a.mkv -f md5 -"), 0);
+    return said();
+  };
+  const std::string before = pixels();
+  forget("whole/set.json", "/layout");
+  forget("whole/set.json", "/reading");
+  for (const bool is_first : {true, false}) {
+    std::filesystem::remove(folder_ / "whole/lq/seed0/a.mkv");
+    ASSERT_EQ(run(whole), 0) << said();
+    EXPECT_EQ(said().find(kEarlier) != std::string::npos, is_first) << said();
+    EXPECT_EQ(pixels(), before);
+  }
 }
 
 TEST_F(DatasetPrograms, RefusalsGiveAdviceThatHelps) {
@@ -233,37 +255,6 @@ TEST_F(DatasetPrograms, ValidationClipsAndExcludedOnesAreNotTrainedOn) {
   EXPECT_THAT(said(), HasSubstr("data.check_content=false"));
   ASSERT_EQ(train("compact", options + "--set output=off --set data.check_content=false"), 0);
   EXPECT_THAT(said(), HasSubstr("2 clips to train on"));
-}
-
-TEST_F(DatasetPrograms, WhatWasBegunBeforeContentChecksKeepsItsPairsAndSaysSo) {
-  add_scene("set/high_tide/a.mkv", 1);
-  add_scene("set/low_tide/a.mkv", 2);
-  const std::string unchecked = "--set data.check_content=false";
-  const std::string change = "now read differently: as 2 videos, not as 1 pair among 2 videos";
-  ASSERT_EQ(train("compact", unchecked), 0) << said();
-  forget("run/checkpoints/step-00000002/state.json", "/reading");
-  for (const std::string steps : {"3", "4"}) {
-    ASSERT_EQ(train("compact", "--resume --set train.steps=" + steps), 0) << said();
-    EXPECT_THAT(said(), HasSubstr(change));
-    EXPECT_THAT(said(), HasSubstr("1 clips to train on"));
-  }
-  for (const std::string more : {"5 --set data.check_content=true", "6"}) {
-    ASSERT_EQ(train("compact", "--resume --set train.steps=" + more), 0) << said();
-    EXPECT_THAT(said(), HasSubstr("2 clips to train on"));
-  }
-
-  const std::string pack = "oasis-data pack packed --config compact.yaml --samples ";
-  ASSERT_EQ(run(pack + "1 " + unchecked), 0) << said();
-  forget("packed/samples.json", "/made_from/reading");
-  ASSERT_EQ(run(pack + "2"), 0) << said();
-  EXPECT_THAT(said(), HasSubstr(change));
-
-  const std::string whole = "oasis-data pack whole --config compact.yaml --whole ";
-  ASSERT_EQ(run(whole + unchecked), 0) << said();
-  forget("whole/set.json", "/reading");
-  ASSERT_EQ(run(whole), 0) << said();
-  EXPECT_THAT(said(), HasSubstr(change));
-  EXPECT_THAT(said(), HasSubstr("1 HQ videos"));
 }
 
 TEST_F(DatasetPrograms, ANetworkTrainsAtItsOwnScale) {

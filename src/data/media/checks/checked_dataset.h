@@ -1,7 +1,6 @@
 #pragma once
 
 #include <filesystem>
-#include <string>
 
 #include "data/clip_index.h"
 #include "data/media/dataset.h"
@@ -19,9 +18,5 @@ void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signat
 /// adds the findings of all checks. Signatures are cached in `cache_folder`, unless that is empty.
 Dataset read_checked_dataset(const std::filesystem::path& source, const IndexOptions& options,
                              const std::filesystem::path& cache_folder);
-
-/// How `Reading::checked` differs from `Reading::by_names` on a dataset; empty if it does not.
-std::string describe_checked_reading(const std::filesystem::path& source, IndexOptions options,
-                                     const std::filesystem::path& cache_folder);
 
 }  // namespace oasis::data

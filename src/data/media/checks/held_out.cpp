@@ -105,10 +105,9 @@ class LeakSearch {
 
   std::vector<Twin> run(const DatasetOptions& options) {
     find_same_files();
-    const ContentCheck check = options.content_check();
+    const ContentCheck check = options.check;
     if (check == ContentCheck::off || unmatched() == 0) return twins_;
-    const bool by_likeness = options.reading == Reading::by_likeness;
-    if (!by_likeness) find_same_bytes();
+    find_same_bytes();
     const bool sampled = is_sampled(std::max(training_.size(), validation_.size()), check);
     if (sampled) {
       confirm(find_equal_middles());
@@ -116,9 +115,10 @@ class LeakSearch {
     }
     const std::int64_t before = unmatched();
     compare_all(check);
-    // Comparing all clips is only worth the time under `Reading::by_likeness`, which removes
-    // similar clips from training.
-    if (by_likeness && sampled && unmatched() < before) compare_all(ContentCheck::all);
+    // Comparing all clips is only worth the time if similar clips are removed from training.
+    if (options.holds_out_look_alikes && sampled && unmatched() < before) {
+      compare_all(ContentCheck::all);
+    }
     return twins_;
   }
 
@@ -250,7 +250,7 @@ struct Overlap {
 void find_overlaps(Dataset& training, const Dataset& held, const std::string& key,
                    const DatasetOptions& options, Signatures& signatures,
                    std::vector<Overlap>& overlaps) {
-  training.sampled |= is_sampled(held.clips.size(), options.content_check());
+  training.sampled |= is_sampled(held.clips.size(), options.check);
   LeakSearch search(training, held, signatures);
   if (key == kTestSetsKey) {
     // A trial on the sources alone must be asked for, since nothing shows that they are test clips.
@@ -269,12 +269,25 @@ void find_overlaps(Dataset& training, const Dataset& held, const std::string& ke
     const auto [twin, evidence] = twins[i];
     if (twin == nullptr) continue;
     const fs::path& path = training.clips[i].hq.path;
-    if (evidence != Twin::Evidence::likeness || options.reading == Reading::by_likeness) {
+    if (evidence != Twin::Evidence::likeness || options.holds_out_look_alikes) {
       overlaps[i].held_out = {path, twin->path, key};
     } else {
       overlaps[i].likeness = {alike, path, twin->path};
     }
   }
+}
+
+/// Whether `clip` is among `names`, the clips of the dataset `source` that a run has held out. The
+/// run may have read a folder of photos as frames then, or the other way round.
+bool was_test_clip(const FoundClip& clip, const fs::path& source,
+                   const std::set<std::string>& names) {
+  if (names.empty()) return false;
+  const auto is_named = [&](const fs::path& path) {
+    return names.contains(name_in_dataset(path, source));
+  };
+  if (is_named(clip.path)) return true;
+  const bool is_photo = clip.kind == FoundClip::Kind::photo;
+  return is_named(is_photo ? fs::absolute(clip.path).parent_path() : typical_file(clip));
 }
 
 }  // namespace
@@ -287,7 +300,7 @@ std::string names_training_clips(const std::string& key) {
 void hold_out(Dataset& training, const fs::path& source, const IndexOptions& options,
               Signatures& signatures) {
   std::vector<Overlap> overlaps(training.clips.size());
-  if (!options.validation.empty() && options.dataset.reading != Reading::by_names) {
+  if (!options.validation.empty()) {
     find_overlaps(training,
                   find_dataset(options.validation, options.validation_options, signatures),
                   kValidationKey, options.dataset, signatures, overlaps);
@@ -295,7 +308,6 @@ void hold_out(Dataset& training, const fs::path& source, const IndexOptions& opt
   if (!options.test_clips.empty()) {
     Dataset tests;
     for (const fs::path& clip : options.test_clips) tests.clips.push_back({clip_at(clip, {})});
-    // Test clips are held out by today's rules, whichever `Reading` the run has.
     find_overlaps(training, tests, kTestSetsKey, {.check = options.dataset.check}, signatures,
                   overlaps);
   }
@@ -303,8 +315,7 @@ void hold_out(Dataset& training, const fs::path& source, const IndexOptions& opt
   for (std::size_t i = 0; i < overlaps.size(); ++i) {
     auto& [held_out, likeness] = overlaps[i];
     const fs::path& path = training.clips[i].hq.path;
-    if (!held_out && !options.earlier_test_clips.empty() &&
-        options.earlier_test_clips.contains(name_in_dataset(path, source))) {
+    if (!held_out && was_test_clip(training.clips[i].hq, source, options.earlier_test_clips)) {
       held_out = {path, {}, kTestSetsKey};
     }
     if (!held_out) kept.push_back(training.clips[i]);
