@@ -8,7 +8,7 @@
 #include <string>
 
 #include "infer/run/models.h"
-#include "train/samples/training_samples.h"
+#include "train/packing/write_packed.h"
 
 namespace oasis::distill {
 

@@ -25,6 +25,7 @@
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
 #include "train/samples/held_out_clips.h"
+#include "train/samples/training_index.h"
 #include "train/samples/training_samples.h"
 #include "train/start_model.h"
 #include "trainable/stored_run.h"

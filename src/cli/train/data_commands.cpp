@@ -15,7 +15,10 @@
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/packing/write_packed.h"
+#include "train/samples/contact_sheet.h"
 #include "train/samples/own_samples.h"
+#include "train/samples/training_index.h"
 #include "train/samples/training_samples.h"
 
 namespace oasis::cli {

@@ -27,6 +27,7 @@
 #include "train/evaluation/latent_image.h"
 #include "train/kinds/run_kind.h"
 #include "train/run/failure_of.h"
+#include "train/samples/training_index.h"
 #include "train/samples/training_samples.h"
 #include "train/sharpness.h"
 #include "trainable/trainable_oasis.h"

@@ -31,7 +31,9 @@
 #include "oasis/core/version.h"
 #include "oasis/media/video_reader.h"
 #include "oasis/media/video_writer.h"
+#include "train/packing/write_packed.h"
 #include "train/run/failure_of.h"
+#include "train/samples/training_index.h"
 #include "train/samples/training_samples.h"
 #include "trainable/saved_state.h"
 

@@ -29,6 +29,7 @@
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
 #include "train/samples/own_samples.h"
+#include "train/samples/training_index.h"
 #include "train/samples/training_samples.h"
 #include "train/start_model.h"
 

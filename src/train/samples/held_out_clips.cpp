@@ -15,7 +15,7 @@
 #include "eval/sets/test_set.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
-#include "train/samples/training_samples.h"
+#include "train/samples/training_index.h"
 #include "trainable/stored_run.h"
 
 namespace oasis::train {

@@ -12,7 +12,7 @@
 #include "data/packed_samples.h"
 #include "oasis/core/error.h"
 #include "train/evaluation/validation_clips.h"
-#include "train/samples/training_samples.h"
+#include "train/samples/training_index.h"
 
 namespace oasis::train {
 

@@ -13,6 +13,7 @@
 #include "support/error_of.h"
 #include "test_set.h"
 #include "train/packing/whole_clips.h"
+#include "train/packing/write_packed.h"
 #include "train/samples/held_out_clips.h"
 #include "train/samples/training_samples.h"
 

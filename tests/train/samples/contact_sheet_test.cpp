@@ -6,7 +6,7 @@
 
 #include "../tiny_training.h"
 #include "media/image/image_io.h"
-#include "train/samples/training_samples.h"
+#include "train/samples/contact_sheet.h"
 
 namespace oasis::train {
 namespace {

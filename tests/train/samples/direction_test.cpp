@@ -8,6 +8,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "support/folder_test.h"
+#include "train/packing/write_packed.h"
 #include "train/samples/training_samples.h"
 
 namespace oasis::train {

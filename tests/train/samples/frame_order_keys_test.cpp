@@ -7,6 +7,7 @@
 
 #include "support/error_of.h"
 #include "support/folder_test.h"
+#include "train/packing/write_packed.h"
 #include "train/samples/training_samples.h"
 
 namespace oasis::train {

@@ -11,6 +11,7 @@
 #include "oasis/core/error.h"
 #include "support/error_of.h"
 #include "support/files.h"
+#include "train/packing/write_packed.h"
 #include "train/samples/training_samples.h"
 
 namespace oasis::train {
