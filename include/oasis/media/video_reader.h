@@ -54,9 +54,6 @@ struct ReaderOptions {
   /// Whether an alpha channel is unused only if it is zero in every frame. If it is zero in the
   /// three sampled frames, the file or folder is then decoded up to its first visible pixel.
   bool scans_alpha = false;
-  /// Internal: as in release 0.15.0, take the alpha of every TIFF as straight, and composite frames
-  /// before a `format` filter.
-  bool older_alpha = false;
   /// Internal: also deliver the frames that an edit list cuts off, if FFmpeg returns them.
   bool keeps_cut_frames = false;
 };

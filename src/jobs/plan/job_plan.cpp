@@ -51,7 +51,7 @@ EarlierChoices earlier_choices(const FileOptions& options) {
   EarlierChoices choices = resumes ? adopt_choices(record) : EarlierChoices();
   choices.reading = requested_reading(options);
   choices.reading.scans_alpha &= !choices.unused_alpha;
-  if (resumes) adopt_older_rules(options, record, choices);
+  if (resumes) fit_older_parts(options, record, choices);
   return choices;
 }
 
@@ -178,10 +178,9 @@ bool has_separate_frames(const FileOptions& options, const EarlierChoices& earli
 std::unique_ptr<infer::UpscaleRun> plan_run(const FileOptions& options,
                                             const EarlierChoices& earlier, const JobPlan& plan,
                                             const infer::Models& models,
-                                            infer::UpscaleRequest request) {
+                                            const infer::UpscaleRequest& request) {
   // `--join` never runs the model, so it needs no memory plan.
   if (options.video_shard.join) return std::make_unique<infer::UpscaleRun>(models, request);
-  request.keep_chunk |= earlier.keep_chunk;
   const Size output = request.frames.output;
   const auto layout = media::output_yuv_layout(
       options.output, plan.writing, output_info(plan.source, output, request.frames.to_sdr),

@@ -49,13 +49,12 @@ struct EarlierChoices {
   bool separate_frames = false;
   bool unused_alpha = false;  ///< If true, the input need not be scanned again.
 
-  // A resumed job may need other values here than a new one.
+  // `fit_older_parts` changes these for the job of an earlier release.
   media::ReaderOptions reading;
   media::RangedReader::Start start = media::RangedReader::Start::frame_on_screen;
   bool surveys_aspect = true;  ///< If false, the first frame's aspect ratio applies to all.
   bool image_aspect = true;    ///< If false, the pixels of input images count as square.
   bool image_names = true;     ///< If false, an output folder is always numbered.
-  bool keep_chunk = false;     ///< If true, the memory plan may not shorten the chunk.
   bool large_hevc = true;      ///< If false, 8-bit video of any size is H.264 by default.
   std::string warning;
 };

@@ -116,6 +116,7 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
   }
   Record before = read(folder_);
   settled_ = before.settled;
+  if (has_equivalent_filters(before, work)) work.erase("filters");
   for (const char* key : {kInputPath, kInputStamp}) {
     if (before.work[key] == work[key] || settled_[kInputContent].empty()) continue;
     if (input.content().empty()) continue;  // Release 0.8.0 stored hashes of playlists too.

@@ -15,8 +15,8 @@ inline constexpr const char* kVideoVersion = "1";
 /// The version of photo processing, used like `kVideoVersion`.
 inline constexpr const char* kPhotoVersion = "1";
 
-/// The version of the rules for reading an input, and its key in `Record::settled`. A job keeps the
-/// rules that it began with; see `adopt_older_rules`.
+/// The version of the rules for reading an input, and its key in `Record::settled`. A job with a
+/// lower version continues by today's rules, as far as its parts allow; see `fit_older_parts`.
 inline constexpr int kReaderVersion = 6;
 inline constexpr const char* kReaderKey = "reader";
 

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <cstdlib>
 #include <string>
+#include <string_view>
+#include <system_error>
 
 #include "core/url.h"
 #include "infer/run/models.h"
@@ -45,6 +47,10 @@ std::string device_of(const std::string& option) {
   return device.substr(0, device.find(':'));
 }
 
+long reader_version(const Journal::Record& record) {
+  return std::strtol(record.settled.at(kReaderKey).c_str(), nullptr, 10);
+}
+
 }  // namespace
 
 void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Facts& settled) {
@@ -79,33 +85,42 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
                             {"colour correction", ""}});
 }
 
-void adopt_older_rules(const FileOptions& options, Journal::Record record,
-                       EarlierChoices& choices) {
-  const long version = std::strtol(record.settled[kReaderKey].c_str(), nullptr, 10);
+bool has_equivalent_filters(Journal::Record stored, Journal::Facts work) {
+  if (reader_version(stored) > 5) return false;
+  // Releases up to 0.15.0 did not record the filter of an image folder. They also composited
+  // frames before a `format` filter, and recorded that as a filter.
+  if (std::error_code error; fs::is_directory(work[kInputPath], error)) return true;
+  constexpr std::string_view compositing = "premultiply=inplace=1,";
+  std::string& filters = stored.work["filters"];
+  const std::size_t at = filters.find(compositing);
+  return at != std::string::npos && filters.erase(at, compositing.size()) == work["filters"];
+}
+
+void fit_older_parts(const FileOptions& options, Journal::Record record, EarlierChoices& choices) {
+  const long version = reader_version(record);
   if (version >= kReaderVersion) return;
   choices.warning = fmt::format(
-      "an earlier version began this job, so it keeps its finished frames and reads the input as "
-      "that version did. To get later corrections, such as those of transparency, delete {} and "
-      "start from scratch",
+      "an earlier version began this job. Its finished frames are kept, but the remaining ones may "
+      "look different, for example where the input is transparent. For a uniform result, delete "
+      "{} and start from scratch",
       Journal::folder_of(options.output).string());
-  // Releases up to 0.15.0.
-  choices.reading.older_alpha = true;
-  choices.reading.scans_alpha = false;
-  if (version == 5) return;
-  // Releases up to 0.14.0.
-  choices.reading.transparency = media::Transparency::ignore;
-  choices.image_aspect = choices.image_names = false;
-  if (version <= 3) {  // up to 0.9.0
-    choices.reading.keeps_cut_frames = media::had_cut_frames(options.input);
-  }
+  media::ReaderOptions& reading = choices.reading;
+  if (version <= 4) choices.image_aspect = choices.image_names = false;  // up to 0.14.0
+  if (version <= 3) reading.keeps_cut_frames = media::had_cut_frames(options.input);  // up to 0.9.0
   if (version <= 2) {  // up to 309a23f0
     choices.start = media::RangedReader::Start::next_frame;
     choices.surveys_aspect = false;
   }
-  // Releases up to 2a1c1b8 recorded neither their codec nor their memory plan.
-  if (version <= 1) media::read_as_before(record.work["filters"], choices.reading);
+  if (version <= 1) media::read_as_before(record.work["filters"], reading);  // up to 2a1c1b8
+  // Releases up to 2a1c1b8 did not record their codec.
   choices.large_hevc = !choices.codec.empty();
-  choices.keep_chunk = choices.memory_plan.empty();
+
+  // Alpha decides the pixel format of PNG images, and that of frames which pass through a filter.
+  // Releases up to 0.15.0 looked for alpha in only three frames, and those up to 0.14.0 ignored it.
+  if (reading.transparency == media::Transparency::keep || !reading.filter.empty()) {
+    reading.scans_alpha = false;
+    if (version <= 4) reading.transparency = media::Transparency::ignore;
+  }
 }
 
 }  // namespace oasis::jobs

@@ -14,8 +14,12 @@ namespace oasis::jobs {
 void complete_journal(const std::filesystem::path& folder, Journal::Facts& work,
                       Journal::Facts& settled);
 
-/// If an earlier release began the job of `record`, changes `choices` so that its remaining frames
-/// match the finished ones, and sets a warning. `choices` must have the requested `reading`.
-void adopt_older_rules(const FileOptions& options, Journal::Record record, EarlierChoices& choices);
+/// Whether an earlier release recorded the filters of `work` with another text in `stored`.
+bool has_equivalent_filters(Journal::Record stored, Journal::Facts work);
+
+/// If an earlier release began the job of `record`, sets a warning, and changes `choices` so that
+/// the remaining frames fit the stored parts: no frame is lost or repeated, and the size, pixel
+/// format, codec and file names stay. `choices` must have the requested `reading`.
+void fit_older_parts(const FileOptions& options, Journal::Record record, EarlierChoices& choices);
 
 }  // namespace oasis::jobs

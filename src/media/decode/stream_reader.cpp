@@ -152,14 +152,10 @@ ClipAlpha::Planes StreamReader::later_alpha() const {
   return read_later_alpha(path_, info_, options_.threads);
 }
 
-bool StreamReader::asks_for_stored_colors() const {
-  return !options_.older_alpha && has_opaque_format(options_.filter);
-}
-
 void StreamReader::judge_alpha() {
   if (options_.transparency == Transparency::ignore) return;
   // In a graph of several chains, the source's alpha may bypass the `format` filter.
-  if (asks_for_stored_colors() && options_.filter.find(';') == std::string::npos) {
+  if (has_opaque_format(options_.filter) && options_.filter.find(';') == std::string::npos) {
     alpha_ = ClipAlpha(options_.transparency, {});  // A later filter may add an alpha channel.
     return;
   }
@@ -217,7 +213,7 @@ void StreamReader::feed_decoder() {
     tell_of_other_streams();
     return;
   }
-  if (packets_++ == 0 && decoder_->codec_id == AV_CODEC_ID_TIFF && !options_.older_alpha) {
+  if (packets_++ == 0 && decoder_->codec_id == AV_CODEC_ID_TIFF) {
     alpha_kind_ = tiff_alpha_kind(
         {reinterpret_cast<const char*>(packet_->data), static_cast<std::size_t>(packet_->size)});
   }

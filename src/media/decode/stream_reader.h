@@ -92,9 +92,6 @@ class StreamReader final : public VideoReader {
   ClipAlpha::Planes later_alpha() const;
   /// Sets `alpha_`, while `picture_` is the first frame.
   void judge_alpha();
-  /// Whether the user's filters ask for a pixel format without alpha, and so for the stored
-  /// colours.
-  bool asks_for_stored_colors() const;
   /// Whether the video is transparent, and `filters` would drop its alpha channel unasked and
   /// without using it.
   bool would_reveal_hidden_colors(const std::string& filters, const FrameFilter::Source& source);

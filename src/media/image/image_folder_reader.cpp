@@ -38,7 +38,7 @@ void apply_format_filter(const std::filesystem::path& folder, const std::string&
 
 ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
                                      const ReaderOptions& options)
-    : folder_(folder), files_(pictures_in(folder)), older_alpha_(options.older_alpha) {
+    : folder_(folder), files_(pictures_in(folder)) {
   quiet_ = options.quiet;
   describe(options);
   if (!options.filter.empty()) apply_format_filter(folder, options.filter, info_);
@@ -46,7 +46,7 @@ ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
 }
 
 void ImageFolderReader::describe(const ReaderOptions& options) {
-  const Image first = read_image(files_.front(), older_alpha_);
+  const Image first = read_image(files_.front());
   info_.width = first.frame.width;
   info_.height = first.frame.height;
   info_.bit_depth = first.bit_depth;
@@ -62,7 +62,7 @@ void ImageFolderReader::describe(const ReaderOptions& options) {
   info_.image_folder = true;
   info_.codec_name = "images";
   info_.pixel_format = first.bit_depth > 8 ? "rgb48" : "rgb24";
-  if (options.filter.empty() || older_alpha_) {
+  if (options.filter.empty()) {
     judge_alpha(options, first.frame.alpha);
   } else {  // Every filter that a folder takes drops the alpha channel.
     info_.filters = options.filter;
@@ -74,7 +74,7 @@ void ImageFolderReader::describe(const ReaderOptions& options) {
 
 std::optional<std::vector<float>> ImageFolderReader::alpha_of(
     const std::filesystem::path& file) const try {
-  return read_image(file, older_alpha_).frame.alpha;
+  return read_image(file).frame.alpha;
 } catch (const Error&) {
   return std::nullopt;  // `next` reports the image when it gets there.
 }
@@ -118,7 +118,7 @@ bool ImageFolderReader::next(Frame& frame) {
   while (position_ < files_.size()) {
     const std::filesystem::path& file = files_[position_];
     try {
-      Image image = read_image(file, older_alpha_);
+      Image image = read_image(file);
       if (image.frame.width != info_.width || image.frame.height != info_.height) {
         throw Error(ExitCode::unreadable_input,
                     fmt::format("{} is {}x{}, the images before it are {}x{}", file.string(),

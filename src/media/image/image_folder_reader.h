@@ -31,7 +31,6 @@ class ImageFolderReader final : public VideoReader {
   std::size_t position_ = 0;
   VideoInfo info_;
   ClipAlpha alpha_;
-  bool older_alpha_ = false;
   bool told_of_compositing_ = false;
 };
 

@@ -40,15 +40,13 @@ Image read_by_ffmpeg(const std::filesystem::path& path, AlphaKind alpha_kind) {
 
 }  // namespace
 
-Image read_image(const std::filesystem::path& path, bool older_alpha) {
+Image read_image(const std::filesystem::path& path) {
   const PictureHeader header = read_picture_header(path);
   const std::string oversized = explain_oversized(path, header);
   if (!oversized.empty()) throw Error(ExitCode::unreadable_input, oversized);
   const bool upright = header.orientation.identity();
   const cv::Mat pixels = upright ? read_jpeg(path) : cv::Mat();
-  if (pixels.empty()) {
-    return read_by_ffmpeg(path, older_alpha ? AlphaKind::straight : header.alpha_kind);
-  }
+  if (pixels.empty()) return read_by_ffmpeg(path, header.alpha_kind);
   Image image;
   image.gray = pixels.channels() == 1;
   image.frame.resize(pixels.cols, pixels.rows);

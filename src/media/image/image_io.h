@@ -21,8 +21,8 @@ struct Image {
 };
 
 /// Reads PNG, JPEG, TIFF, BMP, WebP, ..., 8 or 16 bits, exact and upright. Throws `Error`
-/// (`unreadable_input`). `older_alpha` is as in `ReaderOptions`.
-Image read_image(const std::filesystem::path& path, bool older_alpha = false);
+/// (`unreadable_input`).
+Image read_image(const std::filesystem::path& path);
 
 /// Reads an image as a clip of one frame with `Transparency::on_black`.
 Frame read_on_black(const std::filesystem::path& path);

@@ -228,7 +228,7 @@ std::string StreamReader::preparing_filters() {
 bool StreamReader::would_reveal_hidden_colors(const std::string& filters,
                                               const FrameFilter::Source& source) {
   if (alpha_.is_ignored() || !picture_kind(*picture_, *stream_->codecpar).has_alpha) return false;
-  if (asks_for_stored_colors() ||
+  if (has_opaque_format(options_.filter) ||
       std::regex_search(filters, std::regex("overlay|premultiply|alphaextract|extractplanes"))) {
     return false;
   }

@@ -1,6 +1,7 @@
 // Tests that outputs keep the input's transparency, pixel shape, frame names and audio.
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 
 #include "footage_fixture.h"
 #include "media/image/image_io.h"
@@ -28,6 +29,13 @@ class GivenPicture : public FootageTest {
   void set_reader_version(const std::string& version) const {
     auto journal = nlohmann::json::parse(read_file("out.mkv.part.d/journal.json"));
     journal["settled"].at("reader") = version;
+    write_file("out.mkv.part.d/journal.json", journal.dump());
+  }
+
+  /// Replaces the filters that the journal of `out.mkv` records.
+  void set_filters(const std::string& filters) const {
+    auto journal = nlohmann::json::parse(read_file("out.mkv.part.d/journal.json"));
+    journal["work"].at("filters") = filters;
     write_file("out.mkv.part.d/journal.json", journal.dump());
   }
 
@@ -73,15 +81,50 @@ TEST_F(GivenPicture, ATitleBetweenTheSampledFramesIsTransparent) {
   EXPECT_NEAR(first_value("stored.mkv"), 0.5, 0.01);
 }
 
-TEST_F(GivenPicture, AJobThatBeganWithoutTheAlphaScanContinuesSo) {
+TEST_F(GivenPicture, AVideoOfAnEarlierReleaseContinuesOnBlack) {
   make_title("in.mkv");
-  for (const bool is_older : {true, false}) {
+  for (const std::string reader : {"4", "5"}) {
     ASSERT_EQ(infer("in.mkv out.mkv --codec ffv1 --overwrite --plan 1"), 0) << said();
-    if (is_older) set_reader_version("5");
+    set_reader_version(reader);
     for (const std::string step : {"--part 1", "--join"}) {
       ASSERT_EQ(infer("in.mkv out.mkv --codec ffv1 --overwrite " + step), 0) << said();
+      EXPECT_EQ(times_said("an earlier version began this job"), 1) << said();
     }
-    EXPECT_NEAR(first_value("out.mkv"), is_older ? 0.5 : 0, 0.01);
+    EXPECT_NEAR(first_value("out.mkv"), 0, 0.01) << reader;
+  }
+}
+
+TEST_F(GivenPicture, AJobOfAnEarlierReleaseContinuesWithItsFormatFilter) {
+  make_cutout("in/%d.png");
+  make_clip("in.mkv", "-i in/%d.png -c:v ffv1");
+  // Each input with the filters that release 0.15.0 recorded for it.
+  for (const auto& [input, recorded] :
+       {std::pair("in", ""), {"in.mkv", "premultiply=inplace=1,format=yuv420p"}}) {
+    const std::string job = std::string(input) + " out.mkv --codec ffv1 --overwrite ";
+    ASSERT_EQ(infer(job + "--filter format=yuv420p --plan 1"), 0) << said();
+    set_filters(recorded);
+    EXPECT_EQ(infer(job + "--filter format=yuv420p --part 1"), 2) << "this release's job";
+    set_reader_version("5");
+    for (const char* step : {"--part 1", "--join"}) {
+      ASSERT_EQ(infer(job + "--filter format=yuv420p " + step), 0) << said();
+    }
+    EXPECT_EQ(frame_count("out.mkv"), 3);
+  }
+}
+
+TEST_F(GivenPicture, AFilteredJobOfAnEarlierReleaseKeepsItsPixelFormat) {
+  make_title("title.mkv");
+  make_clip("in.mkv", "-i title.mkv -c:v ffv1 -pix_fmt yuva420p");
+  const std::string job = "in.mkv out.mkv --codec ffv1 --overwrite ";
+  for (const std::string reader : {"4", "5"}) {
+    ASSERT_EQ(infer(job + "--filter hqdn3d --plan 1"), 0) << said();
+    set_reader_version(reader);
+    set_filters("hqdn3d");
+    EXPECT_EQ(infer(job + "--filter hflip --part 1"), 2) << said();
+    for (const char* step : {"--part 1", "--join"}) {
+      ASSERT_EQ(infer(job + "--filter hqdn3d " + step), 0) << said();
+    }
+    EXPECT_EQ(stream_entry("out.mkv", "pix_fmt"), "yuv420p") << reader;
   }
 }
 

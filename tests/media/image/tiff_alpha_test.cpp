@@ -92,15 +92,5 @@ TEST_F(TiffAlpha, IsCompositedOnceBeforeAFilterThatDropsIt) {
   EXPECT_NEAR(first_frame(tiff(kUnspecified), denoised).rgb[0], 0.2, 0.01);
 }
 
-TEST_F(TiffAlpha, StaysStraightForAJobOfAnEarlierRelease) {
-  ReaderOptions older = reading(Transparency::on_black);
-  older.older_alpha = true;
-  for (const int extra_sample : {kUnspecified, kPremultiplied}) {
-    for (const std::string& input : {tiff(extra_sample), at("frames")}) {
-      EXPECT_NEAR(first_frame(input, older).rgb[0], 0.08, 1e-5) << input;
-    }
-  }
-}
-
 }  // namespace
 }  // namespace oasis::media
