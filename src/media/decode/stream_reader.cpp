@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <opencv2/imgproc.hpp>
+#include <string_view>
 #include <utility>
 
 #include "core/threads.h"
@@ -214,8 +215,11 @@ void StreamReader::feed_decoder() {
     return;
   }
   if (packets_++ == 0 && decoder_->codec_id == AV_CODEC_ID_TIFF) {
-    alpha_kind_ = tiff_alpha_kind(
-        {reinterpret_cast<const char*>(packet_->data), static_cast<std::size_t>(packet_->size)});
+    const std::string_view tiff(reinterpret_cast<const char*>(packet_->data),
+                                static_cast<std::size_t>(packet_->size));
+    alpha_kind_ = tiff_alpha_kind(tiff, [&](std::size_t offset, std::size_t count) {
+      return std::string(tiff.substr(std::min(offset, tiff.size()), count));
+    });
   }
   check_packet(packet_.get());
   note_position(*packet_);

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "media/image/exif.h"
+
 namespace oasis::media {
 
 /// The meaning of the channel that FFmpeg decodes as alpha.
@@ -12,8 +14,8 @@ enum class AlphaKind : std::uint8_t {
   none,           ///< It holds other data, such as a saved selection, and the image is opaque.
 };
 
-/// Returns what the ExtraSamples tag of a TIFF's first directory states (TIFF 6.0, section 18).
-/// Without that tag, alpha is straight.
-AlphaKind tiff_alpha_kind(std::string_view tiff);
+/// Returns what the ExtraSamples tag of a TIFF's first directory states about the last sample
+/// (TIFF 6.0, section 18). Without that tag, alpha is straight.
+AlphaKind tiff_alpha_kind(std::string_view tiff, const ReadBytes& read);
 
 }  // namespace oasis::media

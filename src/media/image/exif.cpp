@@ -1,5 +1,7 @@
 #include "media/image/exif.h"
 
+#include <algorithm>
+
 #include "media/image/exif_thumbnail.h"
 #include "media/stored_bytes.h"
 
@@ -50,6 +52,17 @@ void set_value(std::string& exif, std::size_t entry, std::uint32_t type, std::ui
 std::uint32_t exif_number(std::string_view exif, std::uint32_t tag, std::uint32_t absent) {
   const std::size_t entry = find_entry(exif, number(exif, 4, 4), tag);
   return entry == 0 ? absent : value_of(exif, entry);
+}
+
+std::uint32_t exif_last_number(std::string_view exif, std::uint32_t tag, std::uint32_t absent,
+                               const ReadBytes& read) {
+  const std::size_t entry = find_entry(exif, number(exif, 4, 4), tag);
+  if (entry == 0) return absent;
+  const std::size_t size = number(exif, entry + 2, 2) == kShort ? 2 : 4;
+  const std::size_t last = size * (std::max(number(exif, entry + 4, 4), 1U) - 1);
+  if (last + size <= 4) return number(exif, entry + 8 + last, size);
+  const std::string value = read(number(exif, entry + 8, 4) + last, size);
+  return stored_number(value, 0, size, exif.starts_with("II"));
 }
 
 Orientation exif_orientation(std::string_view exif) {

@@ -150,16 +150,22 @@ void read_tiff(std::istream& file, PictureHeader& header) {
   header.orientation = exif_orientation(tiff);
   header.has_exif = exif_number(tiff, camera) != 0;
   header.tiled = exif_number(tiff, tile_width) != 0;
-  header.alpha_kind = tiff_alpha_kind(tiff);
+  const auto bytes_at = [&](std::size_t offset, std::size_t count) {
+    file.clear();
+    file.seekg(static_cast<std::streamoff>(offset));
+    return take(file, count);
+  };
+  header.alpha_kind = tiff_alpha_kind(tiff, bytes_at);
+  constexpr std::uint32_t samples = 0x0115, photometric = 0x0106, cmyk = 5;
+  header.too_many_channels =
+      exif_number(tiff, samples) > (exif_number(tiff, photometric) == cmyk ? 5U : 4U);
 
   constexpr std::uint32_t x_resolution = 0x011A, y_resolution = 0x011B, resolution_unit = 0x0128;
   // ResolutionUnit 1 means no unit, and 3 centimetres. The default is inches.
   const std::uint32_t unit = exif_number(tiff, resolution_unit);
   const auto per_inch = [&](std::uint32_t tag) {
     const std::uint32_t offset = exif_number(tiff, tag);
-    file.clear();
-    file.seekg(offset);
-    const std::string fraction = take(file, 8);
+    const std::string fraction = bytes_at(offset, 8);
     const double denominator = stored_number(fraction, 4, 4, lowest_first);
     if (offset == 0 || denominator == 0 || unit == 1) return 0.0;
     return (unit == 3 ? kCentimetresPerInch : 1) * stored_number(fraction, 0, 4, lowest_first) /

@@ -19,6 +19,8 @@ struct PictureHeader {
   std::string exif;         ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
   bool animated = false;    ///< holds several images, as APNG, WebP and AVIF can
   bool tiled = false;       ///< a tiled TIFF, which FFmpeg decodes incorrectly
+  /// A TIFF with more channels than FFmpeg decodes: over four, or over five in CMYK.
+  bool too_many_channels = false;
   AlphaKind alpha_kind = AlphaKind::straight;
   /// The print resolution before `orientation` is applied; read from JFIF, PNG, TIFF and BMP.
   PrintResolution resolution;

@@ -152,6 +152,12 @@ std::string explain_unread(const std::filesystem::path& path) {
     return fmt::format("{} is a {}, which FFmpeg cannot decode: convert it to PNG first",
                        path.string(), header.tiled ? "tiled TIFF" : "BigTIFF");
   }
+  if (header.too_many_channels) {
+    return fmt::format(
+        "{} is a TIFF with several extra channels, which is not supported: save it with at most "
+        "one alpha channel, or convert it to PNG first",
+        path.string());
+  }
   if (!header.animated) return {};
   return fmt::format(
       "{} is an animated image, which this FFmpeg ({}) cannot decode: convert it to a GIF or a "

@@ -5,11 +5,14 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "../media_fixture.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_reader.h"
 #include "media/stored_bytes.h"
+#include "oasis/core/error.h"
 
 namespace oasis::media {
 namespace {
@@ -17,28 +20,37 @@ namespace {
 class TiffAlpha : public MediaTest {
  protected:
   static constexpr int kAbsent = -1, kUnspecified = 0, kPremultiplied = 1, kStraight = 2;
+  static constexpr int kGray = 1, kRgb = 2;  // values of PhotometricInterpretation
 
-  /// Writes `frames/1.tif`, whose colour samples are all 0.2, and whose last sample is 0.4.
-  std::string tiff(int extra_sample, int samples = 4, int bits = 8) const {
+  /// Writes `frames/1.tif`, whose last sample is 0.4, and whose other samples are all 0.2.
+  std::string tiff(int photometric, int samples, int bits, const std::vector<int>& extra) const {
     const auto bytes = static_cast<std::size_t>(bits / 8);
-    std::string pixels;
-    for (int i = 0; i < 8 * 8; ++i) pixels.append(bytes * (samples - 1), 51).append(bytes, 102);
-    std::map<std::uint16_t, std::uint64_t> tags = {{256, 8},
-                                                   {257, 8},
-                                                   {258, bits},
-                                                   {259, 1},
-                                                   {262, samples == 4 ? 2 : 1},
-                                                   {273, 8},
-                                                   {277, samples},
-                                                   {278, 8},
-                                                   {279, pixels.size()}};
-    if (extra_sample != kAbsent) tags[338] = extra_sample;
-    std::string file = std::string("MM\0*", 4) + big_endian(8 + pixels.size(), 4) + pixels;
-    file += big_endian(tags.size(), 2);
-    for (const auto& [tag, value] : tags) {
-      file += big_endian(tag, 2) + big_endian(3, 2) + big_endian(1, 4) + big_endian(value << 16, 4);
+    std::string data;
+    for (int i = 0; i < 8 * 8; ++i) data.append(bytes * (samples - 1), 51).append(bytes, 102);
+    std::map<std::uint16_t, std::vector<int>> tags = {
+        {256, {8}},       {257, {8}},           {258, {bits}},
+        {259, {1}},       {262, {photometric}}, {273, {8}},
+        {277, {samples}}, {278, {8}},           {279, {static_cast<int>(data.size())}}};
+    if (!extra.empty()) tags[338] = extra;
+    std::string directory = big_endian(tags.size(), 2);
+    for (const auto& [tag, values] : tags) {
+      std::string list;
+      for (const int value : values) list += big_endian(value, 2);
+      if (list.size() > 4) {  // The entry then holds the offset of the list.
+        const std::size_t offset = 8 + data.size();
+        data += std::exchange(list, big_endian(offset, 4));
+      }
+      list.resize(4);
+      directory += big_endian(tag, 2) + big_endian(3, 2) + big_endian(values.size(), 4) + list;
     }
-    return write_file("frames/1.tif", file + big_endian(0, 4));
+    return write_file("frames/1.tif", std::string("MM\0*", 4) + big_endian(8 + data.size(), 4) +
+                                          data + directory + big_endian(0, 4));
+  }
+
+  /// The same for RGB or gray with one extra sample.
+  std::string tiff(int extra_sample, int samples = 4, int bits = 8) const {
+    return tiff(samples == 4 ? kRgb : kGray, samples, bits,
+                extra_sample == kAbsent ? std::vector<int>() : std::vector{extra_sample});
   }
 
   static Frame first_frame(const std::string& path, ReaderOptions options) {
@@ -83,6 +95,21 @@ TEST_F(TiffAlpha, MeansWhatTheTagSays) {
       expect_pixel(tiff(kUnspecified, samples, bits), 0.2, 1);
     }
   }
+}
+
+TEST_F(TiffAlpha, TheLastOfThreeExtraSamplesMeansWhatTheTagSays) {
+  expect_pixel(tiff(kGray, 4, 8, {kUnspecified, kUnspecified, kUnspecified}), 0.2, 1);
+  expect_pixel(tiff(kGray, 4, 8, {kStraight, kUnspecified, kUnspecified}), 0.2, 1);
+  expect_pixel(tiff(kGray, 4, 8, {kUnspecified, kUnspecified, kStraight}), 0.2, 0.4);
+  expect_pixel(tiff(kGray, 4, 16, {kUnspecified, kUnspecified, kPremultiplied}), 0.5, 0.4);
+}
+
+TEST_F(TiffAlpha, RgbWithTwoExtraSamplesIsCalledUnsupported) {
+  const std::string path = tiff(kRgb, 5, 8, {kStraight, kUnspecified});
+  const auto is_unsupported = testing::ThrowsMessage<Error>(testing::HasSubstr("not supported"));
+  EXPECT_THAT([&] { read_photo(path); }, is_unsupported);
+  EXPECT_THAT([&] { VideoReader::open(path); }, is_unsupported);
+  EXPECT_THAT([&] { VideoReader::open(at("frames")); }, is_unsupported);
 }
 
 TEST_F(TiffAlpha, IsCompositedOnceBeforeAFilterThatDropsIt) {
