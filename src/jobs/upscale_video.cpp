@@ -96,7 +96,7 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
                             "restore that code, or {}",
                             video.plan.model, redo));
   }
-  infer::warn_of_changed_program(journal.settled(kModelProgram), redo);
+  infer::warn_of_changed_program(journal.settled(kModelProgram), video.plan.model_identity, redo);
   return journal;
 }
 

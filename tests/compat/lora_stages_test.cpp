@@ -72,12 +72,14 @@ TEST_P(LoraStages, ARunAndAPackKeepThePairsOfListedFolders) {
 }
 
 TEST_P(LoraStages, AChangedProgramKeepsFinishedFramesWithAWarning) {
-  const std::string changed = "warning: the model's adapter cannot be compared";
+  const auto has_one_warning =
+      testing::AllOf(HasSubstr("warning: the model's adapter cannot be compared"),
+                     Not(HasSubstr("this program has changed")));
   EXPECT_THAT(with_adapter("infer clips upscaled"),
-              testing::AllOf(HasSubstr(changed), testing::ContainsRegex("done before +1")));
+              testing::AllOf(has_one_warning, testing::ContainsRegex("done before +1")));
   EXPECT_THAT(with_adapter("infer clips/a.mkv job/out.mkv --codec ffv1 --resume --part-frames 1 "
                            "--chunk 1"),
-              testing::AllOf(HasSubstr(changed), HasSubstr("resuming after 1 finished")));
+              testing::AllOf(has_one_warning, HasSubstr("resuming after 1 finished")));
 }
 
 TEST_P(LoraStages, WorkThatRecordsNoSummaryOfItsAdapterIsScoredAgainOnce) {

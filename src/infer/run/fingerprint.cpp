@@ -30,8 +30,10 @@ std::string settings_of_mark(const std::string& mark) { return fields_of_mark(ma
 
 std::string program_of_mark(const std::string& mark) { return fields_of_mark(mark)[6]; }
 
-void warn_of_changed_program(const std::string& stored, const std::string& redo) {
+void warn_of_changed_program(const std::string& stored, const ModelRecord& now,
+                             const std::string& redo) {
   static std::atomic_bool warned = false;
+  if (!now.adapter.empty() && now.program.empty()) return;
   if (stored.empty() || stored == program_hash() || warned.exchange(true)) return;
   log::warn(
       "this program has changed since it upscaled the frames that are kept. If you have edited its "

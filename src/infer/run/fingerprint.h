@@ -53,8 +53,10 @@ std::string settings_of_mark(const std::string& mark);
 std::string program_of_mark(const std::string& mark);
 
 /// Warns, once per process, if work that is kept has recorded another `ModelRecord::program` than
-/// this one. The warning ends with the advice `redo`.
-void warn_of_changed_program(const std::string& stored, const std::string& redo);
+/// this one. The warning ends with the advice `redo`. If the only user code of the model `now` is
+/// its adapter, there is no warning, because `accepts_adapter` judges that code.
+void warn_of_changed_program(const std::string& stored, const ModelRecord& now,
+                             const std::string& redo);
 
 /// Returns the `ModelRecord::adapter` of a mark; empty up to release 0.16.0.
 std::string adapter_of_mark(const std::string& mark);

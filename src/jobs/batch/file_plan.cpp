@@ -135,10 +135,11 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
       mismatch = infer::Mismatch::settings;
     } else if (!infer::accepts_adapter(infer::adapter_of_mark(work), model.adapter, redo)) {
       mismatch = infer::Mismatch::adapter;
+    } else {
+      infer::warn_of_changed_program(infer::program_of_mark(work), model, redo);
     }
   }
   job.done = mismatch == infer::Mismatch::none;
-  if (job.done) infer::warn_of_changed_program(infer::program_of_mark(work), redo);
   job.damaged = job.done && work.starts_with(infer::kDamagedMark);
   job.made_by = job.done ? infer::model_of_mark(work) : "";
   job.replace = exists && options.writing.overwrite;

@@ -17,6 +17,7 @@ std::map<std::string, infer::ModelRecord> known_settings(const FileOptions& opti
     // Choosing a device takes time, and only an adapter needs one.
     if (std::ranges::any_of(folders, model::runs_own_adapter)) {
       record.adapter = model::summarise_adapter(folders, loading_of(options).device);
+      record.program = model::user_code_hash(folders);
     }
     return known.try_emplace(short_hash(record.text), record).first->second;
   };
