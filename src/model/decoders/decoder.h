@@ -126,7 +126,8 @@ class DecoderConfig {
   /// Upper estimate of the bytes that `decode_streamed` holds beside the result; `element`: of a
   /// value in the decoder's dtype.
   virtual std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const = 0;
-  /// The same on the CPU, after `Decoder::pack_weights` and, if `bf16_caches`, `allow_bf16_caches`.
+  /// Like `step_bytes`, for a decoder on the CPU whose weights `Decoder::pack_weights` has packed.
+  /// `bf16_caches` says whether `Decoder::allow_bf16_caches` was called too, which saves memory.
   virtual std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element,
                                          bool /*bf16_caches*/) const {
     return step_bytes(lq, element);
