@@ -41,7 +41,8 @@ std::pair<Settings, Settings> settings_then_and_now(const StoredRun& run,
   return {before, now};
 }
 
-/// Lists the changes that prevent resuming, those of keys that the user has set first.
+/// Returns the changed model settings, which prevent resuming. Keys that the user has set come
+/// before inherited ones.
 std::vector<config::Change> model_conflicts(const Settings& before, const Settings& now) {
   auto found = changes(before, now, Effect::model);
   std::ranges::stable_partition(found, [&now](const config::Change& change) {
