@@ -12,6 +12,7 @@
 #include "config/degradation_file.h"
 #include "core/files/input_identity.h"
 #include "core/files/output_claim.h"
+#include "core/files/path_list.h"
 #include "core/files/utf8_name.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
@@ -104,13 +105,26 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   return settings;
 }
 
-/// Replaces the `settings` that depend on the rules for finding clips by those that the pack in
-/// `folder` has recorded, so that other rules do not count as a change.
-void take_recorded_clips(const std::filesystem::path& folder, data::PackSettings& settings) {
-  for (const char* key : {data::kReadingSetting, data::kLayoutSetting, "data.train"}) {
+/// Replaces the `settings` that an earlier release's `rules` for finding clips can explain by those
+/// that the pack in `folder` has recorded. Returns whether the pack's list of clips is today's.
+bool accept_earlier_rules(const std::filesystem::path& folder, const std::string& rules,
+                          const DataConfig& data, data::PackSettings& settings) {
+  const auto take_recorded = [&](const char* key) {
     settings[key] = data::recorded_setting(folder, key).value_or("");
     if (settings[key].empty()) settings.erase(key);
-  }
+  };
+  take_recorded(data::kReadingSetting);
+  // Releases 0.2.0 to 0.11.0 recorded a number, and differ from today only in how they read lists.
+  if (!rules.empty() && data.train_options.list.empty() && !is_path_list(data.train)) return true;
+  const std::string clips = settings["data.train"];
+  take_recorded(data::kLayoutSetting);
+  take_recorded("data.train");
+  if (settings["data.train"] == clips) return true;
+  log::warn(
+      "{} was begun with other clips than data.train gives now: {}, not {}. If you have changed "
+      "the dataset, pack it into another folder",
+      folder.string(), settings["data.train"], clips);
+  return false;
 }
 
 /// The settings of a pack of a program's own samples. The files behind them are unknown, so the
@@ -197,8 +211,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";
   if (taught && !unrecorded) settings[teacher_key] = teacher.settings.text();
   const bool same_clips =
-      !has_earlier_rules || data::recorded_setting(folder, "data.train") == settings["data.train"];
-  if (has_earlier_rules) take_recorded_clips(folder, settings);
+      !has_earlier_rules || accept_earlier_rules(folder, *rules, config.data, settings);
   data::require_same_settings(folder, settings);
   if (!resume && data::holds_shards(folder) && data::packed_shards(config.data.train).empty()) {
     const auto pipeline = make_pipeline(config);

@@ -156,12 +156,26 @@ TEST_F(DatasetPrograms, APackOfAnEarlierReleaseKeepsItsSamplesAndGetsNewOnesByTo
   const at::Tensor stored = checkpoint::load_safetensors(shard).at("hq.00000000").clone();
   ASSERT_EQ(run(pack + "--samples 2"), 0) << said();
   EXPECT_THAT(said(), HasSubstr(kEarlier));
+  EXPECT_THAT(said(), HasSubstr("was begun with other clips"));
   const auto extended = checkpoint::read_safetensors(shard);
   EXPECT_TRUE(extended.tensors().at("hq.00000000").equal(stored));
   EXPECT_THAT(extended.metadata().at("origin.00000000"), HasSubstr(".png frame "));
   EXPECT_THAT(extended.metadata().at("origin.00000001"), ::testing::StartsWith("a frame "));
   EXPECT_EQ(data::recorded_clips(folder_ / "packed").size(), 2U) << "the photo and the folder";
   EXPECT_EQ(run(pack + "--samples 3 --set seed=7"), 2);
+}
+
+TEST_F(DatasetPrograms, APackOfAnEarlierReleaseRefusesAnotherDataset) {
+  add_scene("set/a.mkv", 1);
+  const std::string pack = "oasis-data pack packed --config compact.yaml --samples ";
+  ASSERT_EQ(run(pack + "1"), 0) << said();
+  auto record = nlohmann::json::parse(read_file("packed/samples.json"));
+  record["made_from"]["reading"] = "3";
+  write_file("packed/samples.json", record.dump());
+  ASSERT_EQ(run(pack + "2"), 0) << said();
+  add_scene("set/b.mkv", 2);
+  EXPECT_EQ(run(pack + "2"), 2) << said();
+  EXPECT_THAT(said(), HasSubstr("data.train"));
 }
 
 TEST_F(DatasetPrograms, AValidationClipInAPackOfAnEarlierReleaseIsStillNoticed) {
