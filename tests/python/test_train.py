@@ -249,6 +249,19 @@ def test_on_step_waits_for_the_scores_that_a_signal_has_interrupted(stop: bool) 
     assert weights() == weights("whole")
 
 
+def test_a_resumed_run_repeats_the_on_step_that_failed_after_its_step_was_saved() -> None:
+    settings = write_test_set(), "train.validate_every=1", "train.save_every=1"
+    steps: list[int] = []
+    for _ in range(2):  # The second failure is in the repeated call.
+        with pytest.raises(ZeroDivisionError):
+            train(*settings, on_step=lambda _: 1 / 0, resume=True)
+        assert [path.name for path in Path("run/checkpoints").iterdir()] == ["step-00000001"]
+    train(*settings, on_step=lambda info: steps.append(info.step), resume=True)
+    train(*settings, "train.steps=3", on_step=lambda info: steps.append(info.step), resume=True)
+    assert steps == [1, 2, 3]
+    assert len(logged("evaluation/set/psnr_rgb")) == len([0, *steps])
+
+
 def test_an_interrupted_step_is_saved_even_if_on_step_fails() -> None:
     with pytest.raises(ZeroDivisionError):
         train(losses=lambda _: {"gan": Interrupting()}, on_step=lambda _: 1 / 0)

@@ -3,6 +3,7 @@
 #include <ATen/core/grad_mode.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "catalogue/saved_runs.h"
 #include "oasis/core/log.h"
@@ -150,9 +151,10 @@ void Trainer::Loop::finish_resumed_step() {
   is_last_step_ = state_.step >= config_.steps;
   const bool missed_callback = on_step_ && state_.step > 0 && lacks_scores();
   signal_ = run_missed_validation();
-  if (!missed_callback || lacks_scores()) return;
-  const LogRow row = comm_->rank() == 0 ? logged_row(config_, state_.step) : LogRow();
-  if (callback_stops(broadcast_row(row, *comm_))) is_last_step_ = true;
+  if (missed_callback && !lacks_scores()) {
+    const LogRow row = comm_->rank() == 0 ? logged_row(config_, state_.step) : LogRow();
+    if (callback_stops(broadcast_row(row, *comm_))) is_last_step_ = true;
+  }
   save_requested_ = true;  // in case the callback has changed the model
   save_if_due();
 }
@@ -161,8 +163,10 @@ int Trainer::Loop::run_missed_validation() {
   if (state_.step == 0 || resumed_edited_adapter_ || !validator_.is_due(state_.step)) return 0;
   if (!validator_.is_missing(state_.step)) return evaluate();
   const int signal = validator_.validate(training_, reporter_, state_.step, /*may_save=*/true);
-  record_scores();
-  return signal != 0 ? signal : evaluate();
+  has_unsaved_scores_ = true;
+  if (signal != 0 || !validator_.lacks_evaluation(state_.step)) return signal;
+  save_if_due();  // Evaluating the test sets takes long.
+  return evaluate();
 }
 
 void Trainer::Loop::validate() {
@@ -179,7 +183,8 @@ int Trainer::Loop::evaluate() {
   const int signal =
       validator_.evaluate(training_, reporter_, state_.step, checkpointer_.may_save());
   reporter_.set_paused(false);
-  record_scores();
+  reporter_.flush();
+  has_unsaved_scores_ = true;
   return signal;
 }
 
@@ -285,6 +290,9 @@ TrainingResult Trainer::Loop::end() {
 
 void Trainer::Loop::save_if_due() {
   const bool ends = is_last_step_ || signal_ != 0;
+  // A resumed run repeats the callback of a step whose checkpoint lacks scores. They are therefore
+  // added only here, after the callback has returned.
+  if (std::exchange(has_unsaved_scores_, false) && !has_unsaved_steps_) record_scores();
   if (!has_unsaved_steps_ || !checkpointer_.is_due(state_.step, ends || save_requested_)) return;
   reporter_.flush();
   state_.adapter_summaries = training_.summarise_adapter();

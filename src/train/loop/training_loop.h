@@ -83,7 +83,7 @@ class Trainer::Loop {
   TrainingState state_;
   /// If set, the resumed step cannot be scored, because other code has trained it.
   bool resumed_edited_adapter_ = false;
-  bool has_unsaved_steps_ = false;
+  bool has_unsaved_steps_ = false, has_unsaved_scores_ = false;
   bool is_last_step_ = false;
   bool save_requested_ = false;      ///< for the current step
   int signal_ = 0;                   ///< one that any rank has received by the current step, or 0
