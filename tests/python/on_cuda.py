@@ -28,7 +28,7 @@ assert torch.cuda.get_per_process_memory_fraction() >= 1
 UPSCALE_WITHIN_A_LIMIT = """
 import torch, oasis_vsr as ov
 ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny")
-assert torch.cuda.memory_stats()["max_split_size"] == 64 << 20
+assert torch.cuda.memory._snapshot()["allocator_settings"]["max_split_size"] == 64 << 20
 assert torch.cuda.get_per_process_memory_fraction() < 0.51
 """
 LOAD_AFTER_SEEDING = """
