@@ -1,4 +1,5 @@
 // `Trainer` forwards its calls to the training loop, and reports failures to the other ranks.
+#include <optional>
 #include <utility>
 
 #include "core/precision.h"
@@ -45,7 +46,10 @@ TrainingResult Trainer::run() {
       refuse_to_overwrite(session_->config.output, "call Trainer::resume first");
     }
     result = loop_->run();
-    end_run(*session_, *this, result);
+    const std::optional<RunResult> summary = end_run(*session_, *this, result);
+    if (summary && summary->comparison && !scores().last->merits.empty()) {
+      explain_verdict(session_->config, *summary->comparison, scores());
+    }
     return 0;
   });
   return result;

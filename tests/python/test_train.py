@@ -249,6 +249,12 @@ def test_on_step_waits_for_the_scores_that_a_signal_has_interrupted(stop: bool) 
     assert weights() == weights("whole")
 
 
+def test_a_run_says_that_it_has_spoilt_its_start_model(capfd: pytest.CaptureFixture[str]) -> None:
+    train(write_test_set(), "optimizer.lr=0.1", "optimizer.ema=off")
+    assert json.loads(Path("run/run.json").read_text())["result"]["comparison"]["verdict"] == "not_better"
+    assert "warning: the trained model does not beat its start model" in capfd.readouterr().err
+
+
 def test_a_resumed_run_repeats_the_on_step_that_failed_after_its_step_was_saved() -> None:
     settings = write_test_set(), "train.validate_every=1", "train.save_every=1"
     steps: list[int] = []

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cmath>
-
 #include "core/files/home_path.h"
 #include "oasis/core/log.h"
 #include "train/end_run.h"
@@ -14,41 +12,6 @@
 
 namespace oasis::cli {
 namespace {
-
-void explain_verdict(const train::TrainConfig& config, const train::StartComparison& comparison,
-                     const train::RunScores& scores) {
-  const std::string change =
-      fmt::format("{} went from {:.4f} to {:.4f} ({:+.4f})", comparison.metric, comparison.start,
-                  comparison.last, comparison.last - comparison.start);
-  switch (comparison.verdict) {
-    case train::Verdict::better:
-      return log::info("the trained model beats its start model: {}", change);
-    case train::Verdict::inconclusive:
-      if (const double margin = train::tie_margin(scores.last->metric);
-          std::abs(comparison.last - comparison.start) <= margin) {
-        return log::info("the trained model ties with its start model: {}, within the margin of {}",
-                         change, margin);
-      }
-      return log::warn(
-          "{}, but a perceptual loss trades PSNR for detail. Compare the two models by eye or by "
-          "LPIPS; train.best_metric={}lpips does so in a new run",
-          change, scores.last->metric.substr(0, scores.last->metric.find('/') + 1));
-    case train::Verdict::best_is_better:
-      return log::warn(
-          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
-          "the next stage from it, pass --set start={}",
-          change, scores.best->value(scores.last->metric), scores.best->step,
-          as_typed(config.output / "best"));
-    case train::Verdict::not_better:
-      return log::warn(
-          "the trained model does not beat its start model: {}. {} train again with more clips or "
-          "a lower {}",
-          change,
-          comparison.failed ? "That model is untrained, so training failed:"
-                            : "Keep the start model, or",
-          describe_rates(config.optimizer));
-  }
-}
 
 void suggest_inference(const train::TrainConfig& config, const train::Advice& advice,
                        const std::string& model) {
