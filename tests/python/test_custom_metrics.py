@@ -159,13 +159,14 @@ def stored_level(file: str) -> Any:
 
 
 @pytest.mark.filterwarnings("ignore:nothing was trained")
-def test_a_finished_run_keeps_the_scores_of_an_edited_metric() -> None:
+def test_a_finished_run_keeps_the_scores_of_an_edited_metric(capfd: pytest.CaptureFixture[str]) -> None:
     write_test_set()
     train_with_level(1, 2)
     train_with_level(1, 3)
     assert logged("evaluation/set/level") == {0: 2, 1: 2}
     assert stored_level("set.json") == stored_level("bicubic/set.json") == 2
     train_with_level(1, 3, "evaluation.metrics=[psnr, level]")
+    assert capfd.readouterr().err.count("level was edited after step 1 was scored") == 1
     assert logged("evaluation/set/psnr_rgb").keys() == {1}
     assert logged("evaluation/set/level")[1] == stored_level("set.json") == 2
     assert best_score()["values"]["set/level"] == 2

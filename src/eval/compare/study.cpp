@@ -233,7 +233,8 @@ StudySet compare_on_set(const std::string& name, std::vector<Source>& sources,
       results.push_back(std::move(baseline));
     } else {
       notes.emplace_back(
-          "bicubic is left out: it was scored on other frames or with other settings");
+          "bicubic is left out: it was scored on other frames, with other settings, or with "
+          "another version of a metric");
       bicubic.clear();
     }
   }

@@ -10,6 +10,7 @@
 
 #include "core/format_size.h"
 #include "core/interrupt.h"
+#include "core/metric_value.h"
 #include "core/quiet_work.h"
 #include "eval/clip_evaluation.h"
 #include "eval/frame_stream.h"
@@ -143,6 +144,12 @@ void keep_stored_scores(const std::filesystem::path& file, EvaluationResult& now
     const std::string key = metric.key;
     const auto before = std::ranges::find(stored.metrics, key, &MetricInfo::key);
     if (before == stored.metrics.end() || !stored.means.contains(key)) continue;
+    if (metric_values_differ(before->fixed_value, metric.fixed_value)) {
+      log::warn(
+          "{} was edited after step {} was scored, and that step keeps its earlier value. For the "
+          "new one, score the run with your program's eval --model",
+          key, now.step.value_or(0));
+    }
     metric = *before;
     const auto keep = [&key](const auto& from, auto& to) {
       if (from.contains(key)) to[key] = from.at(key);
