@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(oasis VERSION 0.16.0 LANGUAGES NONE)
+project(oasis VERSION 0.17.0 LANGUAGES NONE)
 include(cmake/SupportedPlatform.cmake)
 
 set(OASIS_LIBTORCH_DIR "" CACHE PATH "Folder that holds torch/ and nvidia/ of the LibTorch wheels")
