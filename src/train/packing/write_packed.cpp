@@ -105,17 +105,23 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   return settings;
 }
 
+bool is_list_of_pairs(const TrainConfig& config) {
+  if (config.data.train_options.list.empty() && !is_path_list(config.data.train)) return false;
+  return std::ranges::any_of(index_training_set(config).clips,
+                             [](const data::Clip& clip) { return clip.lq != nullptr; });
+}
+
 /// Replaces the `settings` that an earlier release's `rules` for finding clips can explain by those
 /// that the pack in `folder` has recorded. Returns whether the pack's list of clips is today's.
 bool accept_earlier_rules(const std::filesystem::path& folder, const std::string& rules,
-                          const DataConfig& data, data::PackSettings& settings) {
+                          const TrainConfig& config, data::PackSettings& settings) {
   const auto take_recorded = [&](const char* key) {
     settings[key] = data::recorded_setting(folder, key).value_or("");
     if (settings[key].empty()) settings.erase(key);
   };
   take_recorded(data::kReadingSetting);
-  // Releases 0.2.0 to 0.11.0 recorded a number, and differ from today only in how they read lists.
-  if (!rules.empty() && data.train_options.list.empty() && !is_path_list(data.train)) return true;
+  // Releases 0.2.0 to 0.11.0 recorded a number, and differ from today only in lists of pairs.
+  if (!rules.empty() && !is_list_of_pairs(config)) return true;
   const std::string clips = settings["data.train"];
   take_recorded(data::kLayoutSetting);
   take_recorded("data.train");
@@ -211,7 +217,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";
   if (taught && !unrecorded) settings[teacher_key] = teacher.settings.text();
   const bool same_clips =
-      !has_earlier_rules || accept_earlier_rules(folder, *rules, config.data, settings);
+      !has_earlier_rules || accept_earlier_rules(folder, *rules, config, settings);
   data::require_same_settings(folder, settings);
   if (!resume && data::holds_shards(folder) && data::packed_shards(config.data.train).empty()) {
     const auto pipeline = make_pipeline(config);

@@ -71,8 +71,7 @@ void advise_on_hdr(const data::ClipIndex& index) {
 std::string earlier_rules_warning(const std::filesystem::path& folder) {
   return fmt::format(
       "{} was begun by an earlier release. It keeps all that it has, and continues with today's "
-      "rules for finding and pairing clips, which may give other samples. To adjust them, set "
-      "data.layout or data.check_content",
+      "rules for finding and pairing clips, which may give other samples",
       folder.string());
 }
 

@@ -178,6 +178,23 @@ TEST_F(DatasetPrograms, APackOfAnEarlierReleaseRefusesAnotherDataset) {
   EXPECT_THAT(said(), HasSubstr("data.train"));
 }
 
+TEST_F(DatasetPrograms, APackOfAnEarlierReleaseAcceptsOtherClipsOnlyFromAListOfPairs) {
+  add_pair();
+  add_scene("b.mkv", 1);
+  const std::string pack = "oasis-data pack packed --config compact.yaml --set data.train=list.txt";
+  write_file("list.txt", "set/hq/a.mkv\n");
+  ASSERT_EQ(run(pack + " --samples 1"), 0) << said();
+  auto record = nlohmann::json::parse(read_file("packed/samples.json"));
+  record["made_from"]["reading"] = "3";
+  write_file("packed/samples.json", record.dump());
+  write_file("list.txt", "b.mkv\n");
+  EXPECT_EQ(run(pack + " --samples 2"), 2) << said();
+  EXPECT_THAT(said(), HasSubstr("data.train"));
+  write_file("list.txt", "set/hq/a.mkv\tset/lq/a.mkv\n");
+  EXPECT_EQ(run(pack + " --samples 2"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("was begun with other clips"));
+}
+
 TEST_F(DatasetPrograms, AValidationClipInAPackOfAnEarlierReleaseIsStillNoticed) {
   add_scene("set/a.mkv", 1);
   add_scene("set/b.mkv", 2);
