@@ -1,12 +1,6 @@
 #include "train/end_run.h"
 
-#include <fmt/format.h>
-
-#include <cmath>
-
-#include "core/files/home_path.h"
 #include "model/family.h"
-#include "oasis/core/log.h"
 #include "train/run/own_start.h"
 #include "train/run/training_log.h"
 #include "trainable/run_origin.h"
@@ -64,41 +58,6 @@ RunResult summarise_result(const TrainConfig& config, const RunScores& scores, s
                   .failed = keeps_start && !model::model_at(start).card.trained};
   }
   return {step, keeps_start ? kOwnStart : advice.folder, advice.below_bicubic, comparison};
-}
-
-void explain_verdict(const TrainConfig& config, const StartComparison& comparison,
-                     const RunScores& scores) {
-  const std::string change =
-      fmt::format("{} went from {:.4f} to {:.4f} ({:+.4f})", comparison.metric, comparison.start,
-                  comparison.last, comparison.last - comparison.start);
-  switch (comparison.verdict) {
-    case Verdict::better:
-      return log::info("the trained model beats its start model: {}", change);
-    case Verdict::inconclusive:
-      if (const double margin = tie_margin(scores.last->metric);
-          std::abs(comparison.last - comparison.start) <= margin) {
-        return log::info("the trained model ties with its start model: {}, within the margin of {}",
-                         change, margin);
-      }
-      return log::warn(
-          "{}, but a perceptual loss trades PSNR for detail. Compare the two models by eye or by "
-          "LPIPS; train.best_metric={}lpips does so in a new run",
-          change, scores.last->metric.substr(0, scores.last->metric.find('/') + 1));
-    case Verdict::best_is_better:
-      return log::warn(
-          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
-          "the next stage from it, pass --set start={}",
-          change, scores.best->value(scores.last->metric), scores.best->step,
-          as_typed(config.output / "best"));
-    case Verdict::not_better:
-      return log::warn(
-          "the trained model does not beat its start model: {}. {} train again with more clips or "
-          "a lower {}",
-          change,
-          comparison.failed ? "That model is untrained, so training failed:"
-                            : "Keep the start model, or",
-          describe_rates(config.optimizer));
-  }
 }
 
 }  // namespace oasis::train

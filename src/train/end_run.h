@@ -21,8 +21,4 @@ Advice advice_for(const TrainConfig& config, const RunScores& scores);
 /// Returns the `result` of a run that has finished at `step`, for run.json and the JSON reports.
 RunResult summarise_result(const TrainConfig& config, const RunScores& scores, std::int64_t step);
 
-/// Logs whether the run beat its start model. The final model must have a score.
-void explain_verdict(const TrainConfig& config, const StartComparison& comparison,
-                     const RunScores& scores);
-
 }  // namespace oasis::train

@@ -4,6 +4,7 @@
 
 #include "core/precision.h"
 #include "train/end_run.h"
+#include "train/explain_result.h"
 #include "train/loop/training_loop.h"
 #include "train/precision.h"
 #include "train/run/run_session.h"
@@ -47,9 +48,7 @@ TrainingResult Trainer::run() {
     }
     result = loop_->run();
     const std::optional<RunResult> summary = end_run(*session_, *this, result);
-    if (summary && summary->comparison && !scores().last->merits.empty()) {
-      explain_verdict(session_->config, *summary->comparison, scores());
-    }
+    if (summary) explain_result(session_->config, scores(), *summary);
     return 0;
   });
   return result;

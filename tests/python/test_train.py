@@ -255,6 +255,14 @@ def test_a_run_says_that_it_has_spoilt_its_start_model(capfd: pytest.CaptureFixt
     assert "warning: the trained model does not beat its start model" in capfd.readouterr().err
 
 
+def test_a_run_without_a_start_score_says_that_it_is_below_bicubic(capfd: pytest.CaptureFixture[str]) -> None:
+    write_test_set()
+    darkens = {"losses": lambda _: {"dark": lambda x: 100 * x.video.mean()}}
+    train(**darkens)
+    train("data.validation=set/GT/a.mkv", "train.validation_frames=5", "train.steps=12", resume=True, **darkens)
+    assert "run/model is over 2 dB below bicubic" in capfd.readouterr().err
+
+
 def test_a_resumed_run_repeats_the_on_step_that_failed_after_its_step_was_saved() -> None:
     settings = write_test_set(), "train.validate_every=1", "train.save_every=1"
     steps: list[int] = []

@@ -5,22 +5,13 @@
 #include "core/files/home_path.h"
 #include "oasis/core/log.h"
 #include "train/end_run.h"
+#include "train/explain_result.h"
 #include "train/kinds/run_kind.h"
 #include "train/run/finished_run.h"
-#include "train/run/own_start.h"
 #include "train/run/run_results.h"
 
 namespace oasis::cli {
 namespace {
-
-void suggest_inference(const train::TrainConfig& config, const train::Advice& advice,
-                       const std::string& model) {
-  if (advice.below_bicubic) {
-    log::warn("{} is over 2 dB below bicubic on the validation clips: look at {} before using it",
-              model, as_typed(config.output / "pictures"));
-  }
-  if (advice.as_default) config.kind->explain_use(config, model);
-}
 
 std::string how_to_extend(const train::TrainConfig& config) {
   return fmt::format(
@@ -32,26 +23,8 @@ std::string how_to_extend(const train::TrainConfig& config) {
 
 void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
                  const train::RunResult& result) {
-  const train::Advice advice = advice_for(config, scores);
-  if (!advice.obstacle.empty()) {
-    log::warn("the result is not compared with its start model: {}", advice.obstacle);
-  }
-  const std::string recommended =
-      as_typed(advice.folder.empty() ? train::stated_start(config) : config.output / advice.folder);
-  if (scores.last && scores.last->merits.empty()) {
-    log::warn(
-        "the final model has no score in {}{}. To score it, fix what the warnings above name, and "
-        "repeat the command with --resume auto",
-        scores.last->metric,
-        advice.folder == "model" ? "" : fmt::format(", so use {}, which has one", recommended));
-  } else if (result.comparison) {
-    explain_verdict(config, *result.comparison, scores);
-  } else if (advice.folder == "best") {
-    log::warn("the final model is not the best: use {}, from step {}", recommended,
-              scores.best->step);
-  }
-  for (const std::string& line : scores.against_bicubic) log::info("{}", line);
-  suggest_inference(config, advice, recommended);
+  const std::string recommended = explain_result(config, scores, result);
+  if (advice_for(config, scores).as_default) config.kind->explain_use(config, recommended);
 }
 
 std::string how_to_continue(const train::TrainConfig& config) {
