@@ -95,5 +95,13 @@ TEST(Advice, NeedsScoresOfTheStartAndTheFinalModelOnTheSameClips) {
   }
 }
 
+TEST(Advice, SaysThatAnEditedMetricPreventsTheComparison) {
+  RunScores scores = scores_by("set/mine", 30, 29, 29);
+  scores.start->fixed_values = scores.last->fixed_values = {{"set/mine", 1}};
+  EXPECT_EQ(advise(scores, false).obstacle, "");
+  scores.last->fixed_values["set/mine"] = 2;
+  EXPECT_NE(advise(scores, false).obstacle, "");
+}
+
 }  // namespace
 }  // namespace oasis::train
