@@ -118,15 +118,15 @@ std::int64_t PythonAdapter::activation_bytes(const TokenGrid& grid, bool with_gr
   return call_python("adapter_bytes", {handle_, sides_of(grid), with_gradients})[0].toInt();
 }
 
-double PythonAdapter::count_macs(const model::ModelDescription& about,
-                                 const model::ClipExtent& lq) {
+model::HookCost PythonAdapter::count_hooks(const model::ModelDescription& about,
+                                           const model::ClipExtent& lq) {
   const auto [frames, height, width] = model::latent_of(lq.frames, lq.height, lq.width);
   const std::vector<std::int64_t> clip = {1, 3, lq.frames, lq.height, lq.width},
                                   latent = {1, about.vae.z_dim, frames, height, width},
                                   grid = {frames, height / 2, width / 2};
-  return call_python("count_adapter_macs",
-                     {handle_, clip, latent, grid, about.dit.dim, about.dit.layers})[0]
-      .toDouble();
+  const auto counts = call_python("count_adapter_hooks",
+                                  {handle_, clip, latent, grid, about.dit.dim, about.dit.layers});
+  return {counts[0].toDouble(), counts[1].toInt()};
 }
 
 void PythonAdapter::train(bool on) {

@@ -26,7 +26,8 @@ class PythonAdapter final : public model::Adapter, public model::CountableAdapte
                          const TokenGrid& grid) override;
   at::Tensor after_step(const at::Tensor& z_h, const at::Tensor& z_l) override;
   std::int64_t activation_bytes(const TokenGrid& grid, bool with_gradients) const override;
-  double count_macs(const model::ModelDescription& about, const model::ClipExtent& lq) override;
+  model::HookCost count_hooks(const model::ModelDescription& about,
+                              const model::ClipExtent& lq) override;
 
   void train(bool on) override;
   using Adapter::to;

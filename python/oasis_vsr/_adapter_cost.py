@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 import torch
-from torch import Tensor
+from torch import Tensor, nn
 
 from ._adapter import Adapter, Instance, TokenGrid
 from ._library import callback
@@ -36,8 +36,11 @@ def _make_counter() -> Any:
     return FlopCounterMode(display=False, custom_mapping={torch.ops.oasis.attention: _attention_flops})
 
 
-def _run_hooks(adapter: Adapter, lq: list[int], latent: list[int], grid: TokenGrid, dim: int, layers: int) -> None:
-    """Runs all hooks on meta tensors of these shapes, and leaves the process unfit for other work."""
+def _run_hooks(adapter: Adapter, lq: list[int], latent: list[int], grid: TokenGrid, dim: int, layers: int) -> int:
+    """Runs all hooks on meta tensors of these shapes, and leaves the process unfit for other work.
+
+    Returns the number of parameters in the modules that they call outside the adapter, such as a global backbone.
+    """
 
     def meta(*shape: int) -> Tensor:
         return torch.empty(shape, device="meta")
@@ -48,13 +51,24 @@ def _run_hooks(adapter: Adapter, lq: list[int], latent: list[int], grid: TokenGr
     autocast.__init__ = lambda self, *_, **__: initialise(self, "cpu", enabled=False)
     adapter.to("meta")
     adapter.train(False)
+    known = set(adapter.parameters())
+    others: list[int] = []
+
+    def count_module(module: nn.Module, inputs: Sequence[object]) -> None:
+        others.extend(parameter.numel() for parameter in module.parameters() if parameter not in known)
+        if any(isinstance(value, Tensor) and value.is_meta for value in inputs):
+            module.to("meta")
+        known.update(module.parameters())
+
+    nn.modules.module.register_module_forward_pre_hook(count_module)
     adapter.after_projector(meta(*latent), meta(*lq))
     for block in range(layers):
         adapter.after_block(meta(1, grid.frames * grid.rows * grid.cols, dim), block, grid)
     adapter.after_step(meta(*latent), meta(*latent))
+    return sum(others)
 
 
-def _in_forked_process(count: Callable[[], int]) -> int | str:
+def _in_forked_process(count: Callable[[], tuple[float, int]]) -> tuple[float, int] | str:
     """Returns the result of `count`, or a text that says why it has none."""
     reader, writer = multiprocessing.Pipe(duplex=False)
     with reader, writer:
@@ -72,17 +86,17 @@ def _in_forked_process(count: Callable[[], int]) -> int | str:
                 os._exit(0)
         writer.close()
         try:
-            result: int | str = reader.recv()
+            result: tuple[float, int] | str = reader.recv()
         except EOFError:
             result = f"a hook crashed, or took more than {_LIMIT_SECONDS} s"
     os.waitpid(child, 0)
     return result
 
 
-@callback("count_adapter_macs(Tensor handle, int[] lq, int[] latent, int[] grid, int dim, int layers) -> float")
-def _count_adapter_macs(
+@callback("count_adapter_hooks(Tensor handle, int[] lq, int[] latent, int[] grid, int dim, int layers) -> (float, int)")
+def _count_adapter_hooks(
     handle: Tensor, lq: list[int], latent: list[int], grid: list[int], dim: int, layers: int
-) -> float:
+) -> tuple[float, int]:
     """Counts in another process, because meta tensors can do lasting harm.
 
     A hook may move a global network to its input's device, or launch a kernel on its null pointer. And `torch.compile`
@@ -90,12 +104,12 @@ def _count_adapter_macs(
     """
     instance, counter = Instance.of(handle), _make_counter()
 
-    def count() -> int:
+    def count() -> tuple[float, int]:
         with counter:
-            _run_hooks(instance.module, lq, latent, TokenGrid(*grid), dim, layers)
-        return int(counter.get_total_flops())
+            other_parameters = _run_hooks(instance.module, lq, latent, TokenGrid(*grid), dim, layers)
+        return counter.get_total_flops() / 2, other_parameters
 
-    flops = _in_forked_process(count)
-    if isinstance(flops, str):
-        raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {flops}")
-    return flops / 2
+    counts = _in_forked_process(count)
+    if isinstance(counts, str):
+        raise RuntimeError(f"the adapter '{instance.name}' fails on meta tensors: {counts}")
+    return counts

@@ -134,6 +134,26 @@ def test_counting_changes_nothing_that_the_trained_instance_shares() -> None:
     assert not shared.weight.is_meta
 
 
+@pytest.mark.parametrize("moves", [False, True])
+def test_a_global_network_counts_once_like_one_of_the_adapter(moves: bool) -> None:
+    backbone = nn.Sequential(nn.Conv3d(3, 5, 1), nn.Conv3d(5, 3, 1)).requires_grad_(False)
+
+    class Calling(FrameAttention):
+        def after_projector(self, z_l: Tensor, lq: Tensor) -> Tensor:
+            for _ in range(2):
+                lq = (backbone.to(lq.device) if moves else backbone)(lq)
+            return z_l + lq.mean()
+
+    ov.register_adapter("counted", FrameAttention)
+    ov.register_adapter("calling", Calling)
+    settings = write_test_set(), "train.steps=1"
+    train(*settings, SELECT, "output=plain")
+    train(*settings, "adapter.name=calling")
+    plain = stored_cost("plain")
+    assert stored_cost()["parameters"] == plain["parameters"] + (3 * 5 + 5) + (5 * 3 + 3)
+    assert stored_cost()["macs"] == plain["macs"] + 2 * (33 * 180 * 320) * (3 * 5 + 5 * 3)
+
+
 def test_a_run_survives_a_kernel_that_crashes_on_meta_tensors() -> None:
     class OwnKernel(FrameAttention):
         def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:

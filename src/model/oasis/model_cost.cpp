@@ -69,7 +69,9 @@ ModelCost count_adapter_cost(const ModelDescription& about, c10::Device device) 
       cost.parameters = parameters;
       auto* countable = dynamic_cast<CountableAdapter*>(&adapter);
       if (countable == nullptr) throw Error("the operations of a C++ adapter are not counted");
-      cost.macs = countable->count_macs(about, kCostClip);
+      const HookCost hooks = countable->count_hooks(about, kCostClip);
+      cost.parameters = parameters + hooks.other_parameters;
+      cost.macs = hooks.macs;
     });
   });
 }

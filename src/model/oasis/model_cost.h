@@ -13,13 +13,19 @@ namespace oasis::model {
 /// so it must never change.
 inline constexpr ClipExtent kCostClip{33, 180, 320};
 
+/// What an adapter's hooks use for one clip.
+struct HookCost {
+  double macs = 0;
+  /// The parameters of networks that the hooks call and the adapter does not own.
+  std::int64_t other_parameters = 0;
+};
+
 /// A second base class for an adapter that can count its own operations.
 class CountableAdapter {
  public:
   virtual ~CountableAdapter() = default;
 
-  /// Returns the multiply-accumulates of all hooks for one clip.
-  virtual double count_macs(const ModelDescription& about, const ClipExtent& lq) = 0;
+  virtual HookCost count_hooks(const ModelDescription& about, const ClipExtent& lq) = 0;
 };
 
 /// The default is the cost of nothing.
