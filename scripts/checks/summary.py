@@ -3,6 +3,9 @@
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, Optional
 
+METHOD = ("The peers for upscaling and training run global heads, and the training peer is not compiled. Beside them, OASIS runs "
+          "routed heads unless the row says otherwise.")
+
 Figure = Callable[[Any], float]  # reads a step's JSON
 
 
@@ -36,6 +39,7 @@ def compared_rows(runs: Mapping[str, Any]) -> list[Row]:
         Row("upscaling with Wan's decoder, s", "routed", seconds("stages", "all"), "diffusers", seconds("stages", "dit", "decode")),
         Row("its peak VRAM, GB", "routed", lambda run: peak_gb(run, runs["upscale"]["weights_bytes"]),
             "diffusers", lambda run: peak_gb(run, run["weights_bytes"])),
+        Row("upscaling with global heads, s", "global", seconds("stages", "all"), "diffusers", seconds("stages", "dit", "decode")),
         Row("upscaling with TAEHV, s", "light", seconds("stages", "all"), "diffusers", seconds("stages", "dit", "taehv")),
         Row("oasis-infer, % of the time in the model", "upscale", busy_percent),
         Row("a step of stage1.yaml, s", "stage1", lambda run: run["step_seconds"], "pytorch-step", seconds("stages", "step")),
@@ -62,4 +66,4 @@ def summarise(runs: Mapping[str, Any], sizes: Mapping[str, str]) -> list[str]:
              for row in compared_rows(runs) if row.step in sizes]
     lines += [line(f"{row['name']} beside its fallback, s", "", row["fused_seconds"], row["plain_seconds"])
               for row in runs.get("kernel-times", {}).get("kernels", []) if row.get("fused_seconds")]
-    return ["", "| work | size | OASIS | peer | peer / OASIS |", "|---|---|--:|--:|--:|", *lines, ""] if lines else []
+    return ["", "| work | size | OASIS | peer | peer / OASIS |", "|---|---|--:|--:|--:|", *lines, "", METHOD, ""] if lines else []

@@ -89,15 +89,15 @@ class Table(unittest.TestCase):
         def rows(**seconds: float) -> list[dict[str, Any]]:
             return [{"name": name, "median_seconds": value, "peak_bytes": value * 1e9} for name, value in seconds.items()]
 
-        runs = {"routed": {"stages": rows(dit=0.5, decode=1, all=1.5)},
+        runs = {"routed": {"stages": rows(dit=0.5, decode=1, all=1.5)}, "global": {"stages": rows(all=2)},
                 "diffusers": {"stages": rows(dit=2, decode=4, taehv=1), "weights_bytes": 4e9},
                 "upscale": {"seconds": {"project": 1, "dit": 2, "decode": 3, "model": 7, "wall": 8}, "weights_bytes": 3e9},
                 "attention": {"kinds": rows(window=1)}, "flex": {"kinds": rows(forward=9)},
                 "kernel-times": {"kernels": [{"name": "gelu", "plain_seconds": 3, "fused_seconds": 2}]}}
         sizes = dict.fromkeys([*runs, "light"], "large") | {"flex": "small"}
-        self.assertEqual([line.split(" | ")[2:] for line in summarise(runs, sizes)[3:-1]], [
-            ["1.5", "6", "4 |"], ["4", "8", "2 |"], ["-", "3", "- |"], ["75", "-", "- |"], ["1", "-", "- |"], ["-", "-", "- |"],
-            ["2", "3", "1.5 |"]])
+        self.assertEqual([line.split(" | ")[2:] for line in summarise(runs, sizes)[3:-3]], [
+            ["1.5", "6", "4 |"], ["4", "8", "2 |"], ["2", "6", "3 |"], ["-", "3", "- |"], ["75", "-", "- |"], ["1", "-", "- |"],
+            ["-", "-", "- |"], ["2", "3", "1.5 |"]])
 
 
 class LittleVram(unittest.TestCase):
