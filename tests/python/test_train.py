@@ -257,7 +257,7 @@ def test_a_run_says_that_it_has_spoilt_its_start_model(capfd: pytest.CaptureFixt
 
 def test_a_run_without_a_start_score_says_that_it_is_below_bicubic(capfd: pytest.CaptureFixture[str]) -> None:
     write_test_set()
-    darkens = {"losses": lambda _: {"dark": lambda x: 100 * x.video.mean()}}
+    darkens: dict[str, Any] = {"losses": lambda _: {"dark": lambda x: 100 * x.video.mean()}}
     train(**darkens)
     train("data.validation=set/GT/a.mkv", "train.validation_frames=5", "train.steps=12", resume=True, **darkens)
     assert "run/model is over 2 dB below bicubic" in capfd.readouterr().err
