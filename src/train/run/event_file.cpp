@@ -1,7 +1,6 @@
 #include "train/run/event_file.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <cstring>
@@ -41,6 +40,15 @@ std::string length_delimited(int field, const std::string& payload) {
 std::uint32_t masked(std::uint32_t crc) { return ((crc >> 15) | (crc << 17)) + 0xA282EAD8U; }
 
 constexpr const char* kEventFile = "events.out.tfevents.";
+
+/// Returns a name that sorts after those of earlier files, since TensorBoard reads them in that
+/// order. It has nanoseconds, because a run can resume within the second in which it began.
+std::string new_file_name() {
+  constexpr std::int64_t kPerSecond = std::nano::den;
+  const std::int64_t time =
+      std::chrono::system_clock::now().time_since_epoch() / std::chrono::nanoseconds(1);
+  return fmt::format("{}{}.oasis.{:09}", kEventFile, time / kPerSecond, time % kPerSecond);
+}
 
 /// Of an event as `EventFile` writes it: the time, then the step; 0 where there is none.
 std::int64_t step_of_event(std::string_view event) {
@@ -98,9 +106,7 @@ std::uint32_t crc32c(const std::string& bytes) {
 }
 
 EventFile::EventFile(const std::filesystem::path& folder, std::int64_t resumed_at)
-    : file_(folder / fmt::format("{}{}.oasis.{}", kEventFile, static_cast<std::int64_t>(now()),
-                                 ::getpid()),
-            0) {
+    : file_(folder / new_file_name(), 0) {
   record(key(1, 1) + little_endian(now()) + length_delimited(3, "brain.Event:2"));
   if (!cut_earlier_files(folder, resumed_at)) return;
   // SessionLog { status: START }: a reader drops what it knows of this step and later ones.

@@ -4,6 +4,7 @@
 
 #include <cstring>
 #include <map>
+#include <set>
 #include <string>
 
 #include "../tiny_training.h"
@@ -68,6 +69,17 @@ TEST(EventFile, AResumedRunHasEachStepOnce) {
   }
   EXPECT_EQ(times.size(), 210U);
   for (const auto& [step, count] : times) EXPECT_EQ(count, 1);
+}
+
+// TensorBoard reads the files of a folder in the order of their names.
+TEST(EventFile, QuickResumesInOneProcessKeepEveryStepInOrder) {
+  const testing::Scratch scratch;
+  const std::filesystem::path folder = scratch / "events";
+  for (int step = 1; step <= 3; ++step) EventFile(folder, step - 1).scalar("loss", step, 1.0);
+  const std::set<std::filesystem::path> files(std::filesystem::directory_iterator(folder), {});
+  std::string steps;
+  for (const auto& file : files) steps += records_of(file).back().at(10);  // the step's one byte
+  EXPECT_EQ(steps, "\x01\x02\x03");
 }
 
 }  // namespace
