@@ -126,7 +126,7 @@ model::HookCost PythonAdapter::count_hooks(const model::ModelDescription& about,
                                   grid = {frames, height / 2, width / 2};
   const auto counts = call_python("count_adapter_hooks",
                                   {handle_, clip, latent, grid, about.dit.dim, about.dit.layers});
-  return {counts[0].toDouble(), counts[1].toInt()};
+  return {counts[0].toDouble(), counts[1].toInt(), counts[2].toStringRef()};
 }
 
 void PythonAdapter::train(bool on) {

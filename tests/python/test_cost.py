@@ -134,15 +134,45 @@ def test_counting_changes_nothing_that_the_trained_instance_shares() -> None:
     assert not shared.weight.is_meta
 
 
-@pytest.mark.parametrize("moves", [False, True])
-def test_a_global_network_counts_once_like_one_of_the_adapter(moves: bool) -> None:
-    backbone = nn.Sequential(nn.Conv3d(3, 5, 1), nn.Conv3d(5, 3, 1)).requires_grad_(False)
+class Backbone(nn.Module):
+    """Has 3 + 9 parameters, since its two layers are tied, and needs 18 MACs for each pixel."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.offset = nn.Parameter(torch.zeros(3, 1, 1, 1))
+        self.first, self.second = (nn.Conv3d(3, 3, 1, bias=False) for _ in range(2))
+        self.second.weight = self.first.weight
+
+    def forward_features(self, x: Tensor) -> Any:
+        return self.second(self.first(x + self.offset))
+
+    def forward(self, x: Tensor) -> Any:
+        return self.forward_features(x)
+
+
+@pytest.mark.parametrize(
+    ("call", "macs_per_pixel"),
+    [
+        (lambda net, x: net(net(x)), 36),
+        (lambda net, x: net.to(x.device)(net.to(x.device)(x)), 36),
+        (lambda net, x: net(x=x), 18),
+        (lambda net, x: net.forward_features(x), 18),
+        (lambda net, x: net(x) / max(1, x.max().item()), None),
+    ],
+    ids=["twice", "moved", "keyword", "method", "fails"],
+)
+def test_a_global_network_counts_once_like_one_of_the_adapter(
+    call: Callable[[Backbone, Tensor], Tensor], macs_per_pixel: int | None
+) -> None:
+    backbone = Backbone().requires_grad_(False)
 
     class Calling(FrameAttention):
+        def __init__(self, settings: Mapping[str, Any], dit: ov.DitSizes) -> None:
+            super().__init__(settings, dit)
+            self.aliases = [self.down]  # not to be counted again
+
         def after_projector(self, z_l: Tensor, lq: Tensor) -> Tensor:
-            for _ in range(2):
-                lq = (backbone.to(lq.device) if moves else backbone)(lq)
-            return z_l + lq.mean()
+            return z_l + call(backbone, lq).mean() * self.aliases[0].mean()
 
     ov.register_adapter("counted", FrameAttention)
     ov.register_adapter("calling", Calling)
@@ -150,8 +180,8 @@ def test_a_global_network_counts_once_like_one_of_the_adapter(moves: bool) -> No
     train(*settings, SELECT, "output=plain")
     train(*settings, "adapter.name=calling")
     plain = stored_cost("plain")
-    assert stored_cost()["parameters"] == plain["parameters"] + (3 * 5 + 5) + (5 * 3 + 3)
-    assert stored_cost()["macs"] == plain["macs"] + 2 * (33 * 180 * 320) * (3 * 5 + 5 * 3)
+    assert stored_cost()["parameters"] == plain["parameters"] + 3 + 9
+    assert stored_cost()["macs"] == (macs_per_pixel and plain["macs"] + 33 * 180 * 320 * macs_per_pixel)
 
 
 def test_a_run_survives_a_kernel_that_crashes_on_meta_tensors() -> None:

@@ -71,6 +71,7 @@ ModelCost count_adapter_cost(const ModelDescription& about, c10::Device device) 
       if (countable == nullptr) throw Error("the operations of a C++ adapter are not counted");
       const HookCost hooks = countable->count_hooks(about, kCostClip);
       cost.parameters = parameters + hooks.other_parameters;
+      if (!hooks.problem.empty()) throw Error(hooks.problem);
       cost.macs = hooks.macs;
     });
   });

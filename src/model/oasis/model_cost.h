@@ -18,6 +18,8 @@ struct HookCost {
   double macs = 0;
   /// The parameters of networks that the hooks call and the adapter does not own.
   std::int64_t other_parameters = 0;
+  /// Why the count ended early. Then `macs` is unknown, and `other_parameters` may be too low.
+  std::string problem = {};
 };
 
 /// A second base class for an adapter that can count its own operations.
