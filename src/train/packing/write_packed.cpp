@@ -14,6 +14,7 @@
 #include "core/files/output_claim.h"
 #include "core/files/path_list.h"
 #include "core/files/utf8_name.h"
+#include "data/media/dataset_list.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
 #include "degrade/options.h"
@@ -105,16 +106,19 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   return settings;
 }
 
-bool is_list_of_pairs(const TrainConfig& config) {
-  if (config.data.train_options.list.empty() && !is_path_list(config.data.train)) return false;
-  return std::ranges::any_of(index_training_set(config).clips,
-                             [](const data::Clip& clip) { return clip.lq != nullptr; });
+/// Whether the training set is given by a list with a line that names both an HQ and an LQ path.
+bool is_list_of_pairs(const DataConfig& config) {
+  const std::filesystem::path& list = config.train_options.list;
+  if (list.empty() && (!is_path_list(config.train) || is_directory(config.train))) return false;
+  const auto entries = list.empty() ? data::read_dataset_list(config.train, {})
+                                    : data::read_dataset_list(list, config.train);
+  return std::ranges::any_of(entries, [](const auto& entry) { return !entry.lq.empty(); });
 }
 
 /// Replaces the `settings` that an earlier release's `rules` for finding clips can explain by those
 /// that the pack in `folder` has recorded. Returns whether the pack's list of clips is today's.
 bool accept_earlier_rules(const std::filesystem::path& folder, const std::string& rules,
-                          const TrainConfig& config, data::PackSettings& settings) {
+                          const DataConfig& config, data::PackSettings& settings) {
   const auto take_recorded = [&](const char* key) {
     settings[key] = data::recorded_setting(folder, key).value_or("");
     if (settings[key].empty()) settings.erase(key);
@@ -217,7 +221,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";
   if (taught && !unrecorded) settings[teacher_key] = teacher.settings.text();
   const bool same_clips =
-      !has_earlier_rules || accept_earlier_rules(folder, *rules, config, settings);
+      !has_earlier_rules || accept_earlier_rules(folder, *rules, config.data, settings);
   data::require_same_settings(folder, settings);
   if (!resume && data::holds_shards(folder) && data::packed_shards(config.data.train).empty()) {
     const auto pipeline = make_pipeline(config);

@@ -187,9 +187,11 @@ TEST_F(DatasetPrograms, APackOfAnEarlierReleaseAcceptsOtherClipsOnlyFromAListOfP
   auto record = nlohmann::json::parse(read_file("packed/samples.json"));
   record["made_from"]["reading"] = "3";
   write_file("packed/samples.json", record.dump());
-  write_file("list.txt", "b.mkv\n");
-  EXPECT_EQ(run(pack + " --samples 2"), 2) << said();
-  EXPECT_THAT(said(), HasSubstr("data.train"));
+  for (const char* plain_list : {"b.mkv\n", "set/hq/a.mkv\nset/lq/a.mkv\n"}) {
+    write_file("list.txt", plain_list);
+    EXPECT_EQ(run(pack + " --samples 2"), 2) << said();
+    EXPECT_THAT(said(), HasSubstr("data.train"));
+  }
   write_file("list.txt", "set/hq/a.mkv\tset/lq/a.mkv\n");
   EXPECT_EQ(run(pack + " --samples 2"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("was begun with other clips"));
