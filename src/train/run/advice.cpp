@@ -48,7 +48,8 @@ Advice advise(const RunScores& scores, bool has_perceptual_loss) {
     advice.obstacle = "an earlier version scored step 0, and not as oasis-infer runs that model";
   } else if (is_comparable(scores.start)) {
     advice.verdict = verdict_of(scores.start->merit(metric), best, chosen.merit(metric), margin);
-  } else if (scores.start && scores.start->merits.contains(metric)) {
+  } else if (scores.start &&
+             (scores.start->merits.contains(metric) || scores.start->metric != metric)) {
     advice.obstacle = "the metric or its clips have changed since step 0 was scored";
   }
   const Verdict without_start = verdict_of(-HUGE_VAL, best, chosen.merit(metric), margin);

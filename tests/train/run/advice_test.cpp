@@ -95,6 +95,12 @@ TEST(Advice, NeedsScoresOfTheStartAndTheFinalModelOnTheSameClips) {
   }
 }
 
+TEST(Advice, SaysThatAnotherMetricPreventsTheComparison) {
+  RunScores scores = scores_by("ssim", 0.7, 0.8, 0.8);
+  scores.start = scores_by("psnr", 30, 29, 29).start;
+  EXPECT_NE(advise(scores, false).obstacle, "");
+}
+
 TEST(Advice, SaysThatAnEditedMetricPreventsTheComparison) {
   RunScores scores = scores_by("set/mine", 30, 29, 29);
   scores.start->fixed_values = scores.last->fixed_values = {{"set/mine", 1}};
