@@ -23,6 +23,18 @@ jobs:
       - run: cmake --preset asan
       - run: xargs cmake --build --preset asan --parallel "$(scripts/lib/build_jobs)" --target <<< "$TESTS"
       - run: ctest --preset asan --parallel 2 --no-tests=error -R "^(${TESTS// /|})\."
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    env:
+      OASIS_LINT_SECONDS: 3600
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # scripts/lint compares with an earlier release
+          persist-credentials: false
+      - run: scripts/setup --tests
+      - run: scripts/lint --all
   downloads:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

@@ -28,6 +28,9 @@ GROUPS = [
     r"tests/(routing|metrics|train|infer|jobs|distill|eval|bench|compat|fuzz)/(?![0-9a-f]{7,8}/|adapters/trainer)",
 ]
 
+# A change of the checks, or of clang-tidy's version, affects every file.
+SETTINGS = {Path(".clang-tidy"), Path("scripts/requirements.txt")}
+
 
 @dataclass(frozen=True)
 class CompileCommand:
@@ -99,6 +102,37 @@ def nearest_command(file: Path, commands: list[CompileCommand]) -> CompileComman
     return max(commands, key=closeness)
 
 
+def git_files(*arguments: str) -> set[Path]:
+    result = subprocess.run(["git", arguments[0], "-z", *arguments[1:]], capture_output=True, text=True)
+    if result.returncode != 0:
+        sys.exit(f"[lint] error: git cannot list the changed files: {result.stderr.strip()}")
+    return {Path(name) for name in result.stdout.split("\0") if name}
+
+
+def affected_since(commit: str) -> set[Path]:
+    """Returns the files that differ from `commit`, and those that include one of them, directly or not.
+
+    An #include stands for every file whose path ends with its text, so the result may have too many files.
+    """
+    untracked = git_files("ls-files", "--others", "--exclude-standard")
+    known = git_files("ls-files") | untracked
+    affected = git_files("diff", "--name-only", "--no-renames", commit, "--") | untracked
+    if affected & SETTINGS:
+        return known
+    includers: dict[tuple[str, ...], list[Path]] = {}
+    for file in known:
+        if file.suffix in (".h", ".cpp", ".cuh", ".inl") and file.is_file():
+            for text in re.findall(r'^\s*#\s*include\s*["<](.+?)[">]', file.read_text(errors="replace"), re.MULTILINE):
+                includers.setdefault(tuple(part for part in Path(text).parts if part != ".."), []).append(file)
+    waiting = list(affected)
+    while waiting:
+        parts = waiting.pop().parts
+        found = {file for start in range(len(parts)) for file in includers.get(parts[start:], [])} - affected
+        affected |= found
+        waiting += found
+    return affected
+
+
 def unit_key(compile_command: list[str], directory: str, clang_tidy: list[str]) -> "str | None":
     """Hashes all that a unit's findings depend on, except where the checkout is. None if it cannot be preprocessed."""
     listed = subprocess.run([*compile_command, "-M"], cwd=directory, capture_output=True, text=True)
@@ -153,11 +187,14 @@ def main() -> int:
     parser.add_argument("--build", type=Path, action="append", required=True, help="a configured build; may be repeated")
     parser.add_argument("--seconds", type=float, required=True)
     parser.add_argument("--cache", type=Path, help="a folder that remembers which units had no findings")
+    parser.add_argument("--since", metavar="COMMIT", help="read only the sources that changes since this commit affect")
     parser.add_argument("files", type=Path, nargs="+", help="sources and headers; findings in other files are ignored")
     arguments = parser.parse_args()
 
+    sources = {file for file in arguments.files if file.suffix == ".cpp"}
+    unchanged = sources - affected_since(arguments.since) if arguments.since else set()
     commands = read_commands(arguments.build)
-    units, uncompiled = group_files({file.resolve() for file in arguments.files if file.suffix == ".cpp"}, commands)
+    units, uncompiled = group_files({file.resolve() for file in sources - unchanged}, commands)
     has_cuda = any("mock_cuda" in command.file.parts for command in commands)
     need_cuda = [] if has_cuda else [file for file in uncompiled if re.search("cuda|^tests/gpu/", os.path.relpath(file))]
     units += [Unit([nearest_command(file, commands)], [file]) for file in uncompiled if file not in need_cuda]
@@ -186,6 +223,8 @@ def main() -> int:
 
     if need_cuda:
         print(f"[lint] clang-tidy did not read what only a CUDA build compiles (scripts/gpu_check --build): {names(need_cuda)}")
+    if unchanged:
+        print(f"[lint] clang-tidy skipped {len(unchanged)} source files that are as in {arguments.since}; --all reads them")
     if unread:
         print(f"[lint] clang-tidy ran out of its {arguments.seconds:g} s (OASIS_LINT_SECONDS) before it read: {names(unread)}")
     print(f"[lint] clang-tidy read {sum(len(unit.files) for unit in units) - len(unread)} source files")

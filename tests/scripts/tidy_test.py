@@ -73,6 +73,33 @@ class Tidy(unittest.TestCase):
         for _ in range(2):
             self.tidy("--cache=cache src/bad.cpp", 1)
 
+    def commit(self, files: dict[str, str]) -> None:
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+        for command in ("init", "add .", "-c user.name=A -c user.email=a@example.org -c commit.gpgsign=false commit -m A"):
+            subprocess.run(["git", *command.split()], cwd=self.root, check=True, capture_output=True)
+
+    def test_only_what_a_change_affects_is_read(self) -> None:
+        self.commit({"src/a.cpp": '#include "../src/a.h"', "src/a.h": "#include <lib/c.h>", "include/lib/c.h": "",
+                     "src/b.cpp": '#include "other/c.h"', ".gitignore": "units"})
+        self.assertIn("skipped 2 source files", self.tidy("--since=HEAD src/a.cpp src/b.cpp", 0))
+        self.assertFalse((self.root / "units").exists())
+        self.commit({"include/lib/c.h": "\n"})
+        (self.root / "src/new.cpp").touch()
+        self.tidy("--since=HEAD~ src/a.cpp src/b.cpp src/new.cpp", 0)
+        self.assertEqual(self.units(), ["a.cpp -DCPU", "new.cpp -DCPU"])
+
+    def test_other_checks_affect_every_file(self) -> None:
+        self.commit({"src/a.cpp": "", ".clang-tidy": ""})
+        (self.root / ".clang-tidy").write_text("\n")
+        self.tidy("--since=HEAD src/a.cpp", 0)
+        self.assertEqual(self.units(), ["a.cpp -DCPU"])
+
+    def test_an_unknown_commit_fails(self) -> None:
+        self.commit({"src/a.cpp": ""})
+        self.tidy("--since=1234567 src/a.cpp", 1)
+
     def test_a_finding_fails(self) -> None:
         self.assertIn("bad.cpp", self.tidy("src/bad.cpp", 1))
 
