@@ -14,6 +14,9 @@
 //    plain pointer here and a checked one in the tests; elements are read into a named type
 //    (`float x = tile[i];`, not `auto`), whole structs likewise, and are at least two bytes wide.
 //    `shared_cast<Vec16>(tile)[i]` moves 16 bytes at once.
+//  - No arrays of arrays of a struct with member initialisers or a constructor: nvcc 13.0 leaves
+//    some or all elements uninitialised, which the emulation cannot show. Put the inner array in a
+//    struct.
 //  - Loops to unroll: `OASIS_UNROLL for (...)`.
 //  - Warp operations and barriers are reached by all 32 lanes, all threads, at the same source
 //    line; no thread returns before the last of them.

@@ -50,7 +50,11 @@ OASIS_DEVICE void multiply(float (&logits)[kColumnTiles][4],
   }
 }
 
-using RowCells = CellState[kRoutingCells];
+/// A struct, because nvcc 13.0 skips member initialisers in arrays of arrays (device_intrinsics.h).
+struct RowCells {
+  CellState of[kRoutingCells];
+};
+
 constexpr int kRowLogits = 2 * kColumnTiles;  ///< of one row and one lane in a step
 
 /// Sorts one row's logits of the keys from `first_key` on into their cells.
@@ -68,7 +72,7 @@ OASIS_DEVICE void include_mixed(RowCells& cells, const float (&logits)[kRowLogit
     OASIS_UNROLL for (int i = 0; i < kRowLogits; ++i) {
       own[i] = static_cast<int>(kinds >> (4 * i) & 15u) == cell ? logits[i] : kNoLogit;
     }
-    include_logits(cells[cell], own);
+    include_logits(cells.of[cell], own);
   }
 }
 
@@ -89,7 +93,7 @@ OASIS_DEVICE void include_step(RowCells (&cells)[2], const float (&products)[kCo
       logits[i] = scale * products[i / 2][2 * slot + i % 2];
     }
     if (common != kMixedCells) {
-      include_in_either(common == kNoneCell, cells[slot][kIntraCell], cells[slot][kNoneCell],
+      include_in_either(common == kNoneCell, cells[slot].of[kIntraCell], cells[slot].of[kNoneCell],
                         logits);
     } else {
       include_mixed(cells[slot], logits, grid, warp_query + (lane_index() >> 2) + 8 * slot,
@@ -104,7 +108,7 @@ OASIS_DEVICE void store_rows(RowCells (&cells)[2], float* head_cells, int warp_q
     const int query = warp_query + (lane_index() >> 2) + 8 * slot;
     CellState own;
     OASIS_UNROLL for (int cell = 0; cell < kRoutingCells; ++cell) {
-      CellState& state = cells[slot][cell];
+      CellState& state = cells[slot].of[cell];
       merge_lanes<4>(state);
       const bool mine = (lane_index() & 3) == cell;
       own.max = mine ? state.max : own.max;
