@@ -13,6 +13,12 @@ from peers.timing import ROUNDS, time_peer
 SHORTEST_SECONDS = 0.02  # of one measurement, as in oasis-bench
 
 
+def limit_vram(options: argparse.Namespace) -> None:
+    if options.vram:
+        index = torch.device(options.device).index
+        torch.cuda.set_per_process_memory_fraction(min(1.0, options.vram * 1e9 / torch.cuda.mem_get_info(index)[1]), index)
+
+
 def timed_row(name: str, run: Callable[[], object], device: str, rounds: int = ROUNDS) -> dict[str, Any]:
     """Calls `run` once to compile and tune it. On a GPU, `peak_bytes` is what a later call allocates beyond what was held."""
     def seconds_per_call(calls: int) -> float:

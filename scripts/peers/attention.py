@@ -10,7 +10,7 @@ from typing import Any
 import torch
 from torch.nn.attention.flex_attention import BlockMask, flex_attention
 
-from peers.alone import timed_row, write_report
+from peers.alone import limit_vram, timed_row, write_report
 from peers.timing import Grid, compare_sides, describe_grid, time_oasis
 from peers.tuning import torch_dtype
 
@@ -114,6 +114,7 @@ def time_block_size(mask: BlockMask, inputs: list[torch.Tensor], device: str) ->
 def time_flex(options: argparse.Namespace) -> None:
     """Times the window on all 12 heads of a layer, as oasis-bench attention does, and keeps each pass's best block size."""
     grid, dtype, device = options.grid or PAPER_GRID, torch_dtype(options), options.device
+    limit_vram(options)
     inputs = [torch.randn(1, 12, math.prod(grid), HEAD_DIM, dtype=dtype, device=device) for _ in range(3)]
     rows = []
     for block in [options.block] if options.block else BLOCK_SIZES if device == "cpu" else GPU_BLOCK_SIZES:

@@ -36,7 +36,9 @@ class FrameLosses:
         def pairs(x: Tensor) -> tuple[Tensor, Tensor]:
             return torch.cat([x[:-1], x[1:]]), torch.cat([x[1:], x[:-1]])
 
-        flow = self.raft(*pairs(truth), num_flow_updates=RAFT_ITERATIONS)[-1]
+        # RAFT samples with a batch of one per feature pixel. With both directions, that exceeds cuDNN's limit of 65,535.
+        directions = zip(*(x.chunk(2) for x in pairs(truth)))
+        flow = torch.cat([self.raft(*images, num_flow_updates=RAFT_ITERATIONS)[-1] for images in directions])
         rows, columns = (torch.arange(size, device=flow.device) for size in flow.shape[2:])
         grid = torch.stack([(flow[:, 0] + columns) / columns[-1], (flow[:, 1] + rows[:, None]) / rows[-1]], -1) * 2 - 1
         targets, sources = pairs(frames)

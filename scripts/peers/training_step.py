@@ -1,5 +1,6 @@
 """A step of configs/stage1.yaml in plain PyTorch, with diffusers' DiT and VAE."""
 import argparse
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -9,7 +10,8 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
-from peers.alone import timed_row, write_report
+from peers.alone import limit_vram, timed_row, write_report
+from peers.tuned_diffusers import COMPILING, avoid_graph_breaks
 from peers.tuning import torch_dtype
 from peers.wan import PEER, build, latent_statistics, with_channels_last
 
@@ -68,19 +70,32 @@ class TrainingStep:
         return torch.stack(losses).sum().item(), norm.item()
 
 
+def compile_networks(dit: Any, vae: Any, losses: Any) -> None:
+    """Compiles the parts that repeat, since unrolling the DiT's blocks or RAFT's iterations would take far longer."""
+    dit.compile_repeated_blocks(**COMPILING)
+    avoid_graph_breaks(vae)
+    # Module.compile would also trace the hook of decode_unclamped, and compile again for each latent frame.
+    for network in (vae.encoder, vae.decoder, losses.raft.feature_encoder, losses.raft.context_encoder, losses.raft.update_block):
+        network.forward = torch.compile(network.forward, **COMPILING)
+    losses.lpips = torch.compile(losses.lpips, **COMPILING)
+
+
 def time_step(options: argparse.Namespace) -> None:
     """Times the 1.3B model with global heads, all four losses and no EMA, on samples that are already on the device."""
     from peers.frame_losses import FrameLosses  # not every user of this module needs torchvision
 
     dtype, (latents, rows, columns) = torch_dtype(options), options.grid or (5, 20, 40)
-    on_gpu, settings = options.device != "cpu", f"{PEER}, eager, channels last"
-    checkpoints = on_gpu and torch.cuda.mem_get_info(options.device)[0] < BYTES_WITHOUT_CHECKPOINTING
+    on_gpu, settings = options.device != "cpu", f"{PEER}, {'compiled' if options.compile else 'eager'}, channels last"
+    limit_vram(options)
+    checkpoints = on_gpu and min(torch.cuda.mem_get_info(options.device)[0], 1e9 * (options.vram or math.inf)) < BYTES_WITHOUT_CHECKPOINTING
     with torch.device(options.device):
         dit = diffusers.WanTransformer3DModel(num_attention_heads=12, num_layers=options.layers or 30, ffn_dim=8960)
         vae = build(diffusers.AutoencoderKLWan, dtype).requires_grad_(False)
         step = TrainingStep(dit, make_projector(), vae, torch.randn(1, TEXT_LENGTH, 4096), FrameLosses(dtype))
         lq, hq = (torch.rand(1, 3, 4 * latents - 3, scale * rows, scale * columns) * 2 - 1 for scale in (4, 16))
     with_channels_last(vae)
+    if options.compile:
+        compile_networks(dit, vae, step.frame_losses)
     if on_gpu:
         torch.backends.cudnn.benchmark = True
         settings += ", with cuDNN's autotuner and fused AdamW"

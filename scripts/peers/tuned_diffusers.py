@@ -8,9 +8,12 @@ import torch
 from torch import Tensor
 
 from peers import taehv
-from peers.alone import timed_row, write_report
+from peers.alone import limit_vram, timed_row, write_report
 from peers.tuning import torch_dtype
 from peers.wan import DIT_GRID, PEER, RandomDit, build, random_latent, with_channels_last
+
+# Without the cache, block sizes are tuned again: an earlier run may have chosen them while other programs used the GPU.
+COMPILING: dict[str, Any] = {"dynamic": False, "options": {"autotune_local_cache": False}}
 
 
 def upsample_in_time(layer: Any, x: Tensor, feat_cache: list[Any], feat_idx: list[int]) -> Tensor:
@@ -25,32 +28,34 @@ def upsample_in_time(layer: Any, x: Tensor, feat_cache: list[Any], feat_idx: lis
     return layer.resample(x.transpose(1, 2).flatten(0, 1)).unflatten(0, (len(x), -1)).transpose(1, 2)
 
 
-def tune(dit: Any, vae: Any, light: taehv.Decoder, device: str) -> str:
-    """Changes the networks in place, and describes how."""
-    with_channels_last(vae)
+def avoid_graph_breaks(vae: Any) -> None:
     for layer in vae.decoder.modules():
         if getattr(layer, "mode", "") == "upsample3d":
             layer.forward = functools.partial(upsample_in_time, layer)
-    if device == "cpu":
-        return f"{PEER}, channels last"
+
+
+def tune(dit: Any, vae: Any, light: taehv.Decoder, device: str, compiled: bool = False) -> str:
+    """Changes the networks in place, and describes how."""
+    with_channels_last(vae)
+    avoid_graph_breaks(vae)
     torch.backends.cudnn.benchmark = True
-    # An earlier run may have chosen its block sizes while other programs used the GPU.
-    compiling: dict[str, Any] = {"dynamic": False, "options": {"autotune_local_cache": False}}
-    dit.compile_repeated_blocks(**compiling)
-    vae.decoder.compile(**compiling)
-    light.apply_block = torch.compile(light.apply_block, **compiling)
-    return f"{PEER}, compiled, channels last, with cuDNN's autotuner"
+    if compiled:
+        dit.compile_repeated_blocks(**COMPILING)
+        vae.decoder.compile(**COMPILING)
+        light.apply_block = torch.compile(light.apply_block, **COMPILING)
+    return f"{PEER}, {'compiled' if compiled else 'eager'}, channels last" + ", with cuDNN's autotuner" * (device != "cpu")
 
 
 @torch.no_grad()
 def time_diffusers(options: argparse.Namespace) -> None:
     dtype, device = torch_dtype(options), options.device
+    limit_vram(options)
     with torch.device(device):  # initialising the random weights on a CPU would take minutes
         dit, vae = RandomDit(options.layers or 30, dtype), build(diffusers.AutoencoderKLWan, dtype)
         light = taehv.Decoder(dtype, torch.channels_last)
         latent = random_latent(options.grid or ((1, 4, 4) if device == "cpu" else DIT_GRID), dtype)
     del vae.encoder
-    settings = tune(dit.dit, vae, light, device)
+    settings = tune(dit.dit, vae, light, device, compiled=device != "cpu" if options.compile is None else options.compile)
     stages = {"dit": lambda: dit(latent), "decode": lambda: vae.decode(latent), "taehv": lambda: light(latent[0].transpose(0, 1))}
     write_report(options, settings, diffusers=diffusers.__version__,
                  weights_bytes=sum(weight.nbytes for network in (dit, vae) for weight in network.parameters()),
