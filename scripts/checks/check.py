@@ -96,7 +96,7 @@ def prepare_environment(machine: Machine, work: Path) -> None:
 
 def run_check(plan: list[Decision], machine: Machine, heading: str, programs: Path, out: Path,
               runner: type[Runner] = Runner, minutes: float = math.inf) -> int:
-    """Returns the exit code, which is 0 if a step passed and all others passed or were skipped."""
+    """Returns the exit code, which is 0 if a step passed, all others passed or were skipped, and no kernel failed its self-check."""
     work, device = out / progress.WORK, "cuda:0" if machine.gpus else "cpu"
     outcomes = {each.step.name: Outcome(each.step.name, each.step.size, "skipped" if each.obstacle else "unfinished", each.obstacle)
                 for each in plan}
@@ -133,4 +133,4 @@ def run_check(plan: list[Decision], machine: Machine, heading: str, programs: Pa
                 say(f"the same command continues with the unfinished steps; {progress.kept_gb(out):.1f} GB are kept for it in "
                     + os.path.relpath(work))
             say(f'please paste {os.path.relpath(out)}/report.txt into a "GPU report" issue')
-    return 0 if statuses - {"skipped"} == {"passed"} else 1
+    return 0 if statuses - {"skipped"} == {"passed"} and not report.failed_kernels(outcomes.values()) else 1

@@ -21,6 +21,7 @@ class Gpu:
     description: str
     capability: float
     vram: Optional[float]  # free GB, or None if it shares the host's RAM
+    exclusive: bool = False  # its compute mode admits one process at a time
 
 
 @dataclass(frozen=True)
@@ -59,7 +60,7 @@ def query(fields: str) -> list[list[str]]:
 
 def find_gpus(device: str) -> tuple[Gpu, ...]:
     """Returns the first two usable GPUs of CUDA_VISIBLE_DEVICES, or the one that `cuda:N` names. Exits without one."""
-    rows = query("uuid,compute_cap,memory.free,name,driver_version,memory.total,clocks.sm")
+    rows = query("uuid,compute_cap,compute_mode,memory.free,name,driver_version,memory.total,clocks.sm")
     visible = os.environ.get("CUDA_VISIBLE_DEVICES", ",".join(map(str, range(len(rows)))))
     selectors = visible.replace(",", " ").split()
     if ":" in device:
@@ -67,12 +68,13 @@ def find_gpus(device: str) -> tuple[Gpu, ...]:
     gpus = []
     for selector in selectors:
         is_mig = selector.startswith("MIG-")  # nvidia-smi describes only the whole GPU
-        for index, (uuid, capability, free, *facts) in enumerate(rows):
+        for index, (uuid, capability, mode, free, *facts) in enumerate(rows):
             is_selected = is_mig or selector == str(index) or uuid.startswith(selector)
             if is_selected and re.fullmatch(r"\d+\.\d", capability) and float(capability) >= TURING:
                 vram = int(free.split()[0]) * 2**20 / 1e9 if free[:1].isdigit() else None
                 is_partition = is_mig or "Permissions" in free
-                gpus.append(Gpu(selector, ", ".join(facts), float(capability), SMALLEST_MIG_GB if is_partition else vram))
+                gpus.append(Gpu(selector, ", ".join(facts), float(capability), SMALLEST_MIG_GB if is_partition else vram,
+                                mode == "Exclusive_Process"))
                 break
     if not gpus:
         sys.exit(f"error: DEVICE={device} and CUDA_VISIBLE_DEVICES='{visible}' select no GPU of compute capability "

@@ -18,6 +18,7 @@ class Needs:
     disk: float  # what the step leaves in the folder of the results
     gpus: int
     tool: str = ""
+    processes: int = 1  # that use one GPU at the same time
 
 
 @dataclass(frozen=True)
@@ -64,6 +65,8 @@ def find_obstacle(needs: Needs, machine: Machine, space: Space, free_space: Spac
     gpus = machine.gpus[:needs.gpus]
     if any(gpu.capability < needs.capability for gpu in gpus):
         return f"needs compute capability {needs.capability}"
+    if needs.processes > 1 and any(gpu.exclusive for gpu in gpus):
+        return "needs a GPU whose compute mode is not EXCLUSIVE_PROCESS"
     if needs.tool and needs.tool not in machine.tools:
         return f"needs {needs.tool}"
     amounts = [("VRAM", needs.vram, gpu.vram) for gpu in gpus if gpu.vram is not None]
@@ -109,7 +112,8 @@ def decide(steps: list[Step], machine: Machine, missing: Mapping[str, Download])
 def fit_together(steps: list[Step], machine: Machine) -> bool:
     cores = [step.cores for step in steps if step.cores is not None]
     needs = [step.needs for step in steps]
-    total = Needs(0, sum(each.vram for each in needs), sum(each.ram for each in needs), 0, max(each.gpus for each in needs))
+    total = Needs(0, sum(each.vram for each in needs), sum(each.ram for each in needs), 0, max(each.gpus for each in needs),
+                  processes=sum(each.processes for each in needs))
     return len(cores) == len(steps) and sum(cores) <= machine.cores and not find_obstacle(total, machine, {}, {})
 
 

@@ -4,10 +4,12 @@ import json
 import os
 import re
 import textwrap
+from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
+from .runner import FAILED_KERNEL
 from .summary import summarise
 
 MAX_NOTES = 12  # of each step; steps.json has them all
@@ -42,18 +44,39 @@ def format_table(runs: dict[str, Any], outcomes: list[Outcome]) -> str:
     return "\n".join(lines)
 
 
+def failed_kernels(outcomes: Iterable[Outcome]) -> list[str]:
+    """Returns the kernels that failed their self-check in any step."""
+    return sorted({match[1] for step in outcomes for match in map(FAILED_KERNEL.match, step.notes) if match})
+
+
+def new_notes(step: Outcome, warned: set[str]) -> list[str]:
+    """Returns the step's notes without the warnings in `warned`, and adds its own to that set."""
+    notes = []
+    for note in dict.fromkeys(step.notes):
+        kernel = FAILED_KERNEL.match(note)  # The rest of this warning differs between runs.
+        key = kernel[1] if kernel else note
+        if key not in warned:
+            notes.append(note)
+        if note.startswith("warning") and len(notes) <= MAX_NOTES:
+            warned.add(key)
+    return notes
+
+
 def format_report(machine: str, runs: dict[str, Any], outcomes: list[Outcome]) -> str:
     lines = ["----- OASIS gpu_check -----", machine]
-    if MOCKED not in machine:
-        lines += summarise(runs, {step.name: step.size for step in outcomes})
+    lines += summarise(runs, {step.name: step.size for step in outcomes}, MOCKED in machine)
+    if kernels := failed_kernels(outcomes):
+        affected = " ".join(step.name for step in outcomes if failed_kernels([step]))
+        lines.append(f"note: LibTorch's operators replaced {', '.join(kernels)} after a failed self-check, in these steps: {affected}")
     for status in ("passed", "failed", "timed out", "unfinished"):
         names = " ".join(step.name for step in outcomes if step.status == status)
         if names or status in ("passed", "failed"):
             lines.append(f"{status}: {names or 'nothing'}")
     lines += [f"skipped: {step.name} ({step.reason})" for step in outcomes if step.status == "skipped"]
-    for step in outcomes:
-        notes = list(dict.fromkeys(step.notes))
-        if step.status == "skipped" or not (notes or step.reason or (step.size and step.status == "passed")):
+    warned: set[str] = set()
+    for step in (step for step in outcomes if step.status != "skipped"):
+        notes = new_notes(step, warned)
+        if not (notes or step.reason or (step.size and step.status == "passed")):
             continue
         lines.append(f"{step.name}: " + "; ".join(filter(None, [step.status, step.reason, step.size])))
         lines += ["  " + textwrap.shorten(note, 300) for note in notes[:MAX_NOTES]]

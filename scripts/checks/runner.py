@@ -16,7 +16,9 @@ from pathlib import Path
 from typing import Any, Optional
 
 # After these messages, a program still exits with 0.
-FALLBACK = re.compile(r"CUDA kernel \w+ failed its self-check|this build has no CUDA kernels|[Tt]he CPU is used")
+FALLBACK = re.compile(r"this build has no CUDA kernels|[Tt]he CPU is used")
+# The program continues with that kernel's fallback, so the step's values and times still count.
+FAILED_KERNEL = re.compile(r"warning: CUDA kernel (\w+) failed its self-check.*")
 NOTEWORTHY = re.compile(r"(warning|error|kernels|ballast): |umT5: the |FAIL(ED)? |left out|\[  FAILED  \] [A-Za-z]\S+$|\d+ of \d+ value checks"
                         r"|=+ (ERROR|RACECHECK) SUMMARY: [1-9]")
 # The first of these lines name the fault, its kernel and its thread.
@@ -74,7 +76,8 @@ class Runner:
         if fallback := FALLBACK.search(output):
             raise StepFailed(fallback[0])
         if status != 0:
-            self.notes = self.notes or output.splitlines()[-2:]
+            if all(note.startswith("warning") for note in self.notes):
+                self.notes += output.splitlines()[-2:]
             raise StepFailed(f"exit status {status}" if status > 0 else f"killed by signal {-status}")
         return output
 

@@ -22,7 +22,7 @@ class Rehearsal(unittest.TestCase):
     def test_on_a_t4_only_the_kernel_with_a_planted_fault_fails(self) -> None:
         out = self.enterContext(tempfile.TemporaryDirectory())
         report = self.fails(HERE / "rehearse_check", "t4", out, "self-check", MOCK_VALUES_DROP="window_forward_plain")
-        for text in ("MOCKED", "self-check: failed; CUDA kernel window_attention failed", "15 of 16 passed"):
+        for text in ("MOCKED", "failed: self-check\n", "replaced window_attention after", "15 of 16 passed"):
             self.assertIn(text, report)
 
     def test_a_wrong_value_is_compared_again_without_our_kernels(self) -> None:

@@ -35,6 +35,7 @@ int cuCtxSetCurrent() { return 0; }
 int cuMemAlloc_v2(void* pointer, size_t bytes) { held += bytes; return 0; }
 int cuMemGetInfo_v2(size_t* free, size_t* total) {  /* The file "taken" stands for 3 GB, and is deleted once seen. */
   *free = 80000000000 - held - (unlink("taken") == 0 ? 3000000000 : 0);
+  *total = 100000000000;
   return 0;
 }
 """
@@ -80,7 +81,8 @@ class Order(unittest.TestCase):
         self.assertEqual(stopped, [True])
 
     def test_every_step_of_the_table_runs_alone(self) -> None:
-        timed = {"routed", "light", "upscale", "attention", "kernel-times", "stage1", "diffusers", "flex", "pytorch-step"}
+        timed = {"routed", "light", "upscale", "attention", "kernel-times", "stage1", "train-step", "diffusers-eager", "diffusers", "flex",
+                 "pytorch-step", "pytorch-step-compiled"}
         self.assertEqual({each.name for each in default_steps(HOST, peers=True) if each.name in timed and each.cores is None}, timed)
 
 
@@ -91,13 +93,13 @@ class Table(unittest.TestCase):
 
         runs = {"routed": {"stages": rows(dit=0.5, decode=1, all=1.5)}, "global": {"stages": rows(all=2)},
                 "diffusers": {"stages": rows(dit=2, decode=4, taehv=1), "weights_bytes": 4e9},
+                "diffusers-eager": {"stages": rows(dit=3, decode=6, taehv=1), "weights_bytes": 4e9},
                 "upscale": {"seconds": {"project": 1, "dit": 2, "decode": 3, "model": 7, "wall": 8}, "weights_bytes": 3e9},
                 "attention": {"kinds": rows(window=1)}, "flex": {"kinds": rows(forward=9)},
                 "kernel-times": {"kernels": [{"name": "gelu", "plain_seconds": 3, "fused_seconds": 2}]}}
         sizes = dict.fromkeys([*runs, "light"], "large") | {"flex": "small"}
-        self.assertEqual([line.split(" | ")[2:] for line in summarise(runs, sizes)[3:-3]], [
-            ["1.5", "6", "4 |"], ["4", "8", "2 |"], ["2", "6", "3 |"], ["-", "3", "- |"], ["75", "-", "- |"], ["1", "-", "- |"],
-            ["-", "-", "- |"], ["2", "3", "1.5 |"]])
+        self.assertEqual([" ".join(line[:-2].split(" | ")[2:]) for line in summarise(runs, sizes)[3:-3]], [
+            "1.5 9 6 6 4", "4 10 2.5 8 2", "2 9 4.5 6 3", "- 4 - 3 -", "75 - - - -", "1 - - - -", "- - - - -", "2 3 1.5 - -"])
 
 
 class LittleVram(unittest.TestCase):
@@ -105,11 +107,12 @@ class LittleVram(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         subprocess.run([os.environ.get("CXX", "c++"), "-xc", "-", "-shared", "-fPIC", "-o", f"{folder}/libcuda.so.1"],
                        input=DRIVER, text=True, check=True)
-        command = "touch taken; while [ -e taken ]; do sleep 0.01; done; exit 4"
+        command = "echo $PYTORCH_ALLOC_CONF; touch taken; while [ -e taken ]; do sleep 0.01; done; exit 4"
         done = subprocess.run([sys.executable, REPOSITORY / "scripts/checks/ballast.py", "8", "sh", "-c", command], cwd=folder,
                               env=os.environ | {"LD_LIBRARY_PATH": folder}, capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, 4, done.stderr)
         self.assertIn("8.0 GB of VRAM were free; the command took 3.0 GB", done.stdout)
+        self.assertIn("per_process_memory_fraction:0.080000\n", done.stdout)
 
     def test_upscaling_that_needs_a_second_plan_fails(self) -> None:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -29,7 +29,9 @@ eval "${BEFORE:-}"
 last=${*: -1}
 case $0 in
   *_test) echo '{"testsuites": [{"testsuite": [{"result": "'${RESULT:-COMPLETED}'"}]}]}' > "${last#*json:}" ;;
-  *-bench) echo '{"device": "'${RAN_ON:-cuda}'", "stages": [{"name": "decode", "median_seconds": 2}]}' > "$last" ;;
+  *-bench) echo '{"device": "'${RAN_ON:-cuda}'", "stages": [{"name": "decode", "median_seconds": 2}], "step_seconds": 5,
+    "gpu_busy_seconds": 0.4, "profiled_seconds": 0.7,
+    "profile": [{"name": "void oasis::(anonymous namespace)::gelu<float>(int)", "calls": 30, "seconds": 0.1}]}' > "$last" ;;
   *-convert) mkdir "$last" ;;
 esac
 """
@@ -59,11 +61,16 @@ class Plans(unittest.TestCase):
     def test_two_a100s_run_everything_at_the_size_of_the_paper(self) -> None:
         steps = plan(machine(8.0, 80, 60, count=2))
         self.assertEqual([text for text in steps.values() if "needs" in text], [])
-        self.assertEqual((steps["routed"], steps["train-step"]), ("33 frames of 1280x720", "17 frames of 640x320"))
+        self.assertEqual((steps["routed"], steps["train-step"]), ("33 frames of 1280x720", "8 samples of 17 frames of 640x320"))
 
     def test_a_rented_h100_with_60_gb_of_disk_runs_every_peer_and_step_for_one_gpu(self) -> None:
         host = replace(machine(9.0, 84, 120, disk=59), cores=16)
         self.assertEqual([each.step.name for each in decide(default_steps(host, peers=True), host, {}) if each.obstacle], ["nccl"])
+
+    def test_eager_peers_and_the_profile_of_a_step_come_before_the_long_steps(self) -> None:
+        names = [step.name for step in default_steps(machine(9.0, 84, 120), peers=True)]
+        order = ["train-step", "diffusers-eager", "pytorch-step", "stage1", "compile-pytorch-step", "diffusers", "pytorch-step-compiled"]
+        self.assertEqual(sorted(order, key=names.index), order)
 
     def test_stage_1_takes_lora_only_if_nothing_else_fits(self) -> None:
         for vram, ram, start in [(24, 60, "one sample"), (24, 20, "LoRA"), (16, 60, "LoRA"), (12, 60, "needs"), (24, 5, "needs"),
@@ -222,7 +229,8 @@ class Script(MachineTest):
         self.assertIn("commit abc", results["machine"])
         self.assertEqual(results["routed"]["stages"][0]["median_seconds"], 2)
         self.assertIn("| routed | decode | 2 |", self.result("results.md"))
-        self.assertIn("GB of disk\n\n| work | size | OASIS | peer |", self.result("report.txt"))
+        self.assertIn("GB of disk\n\n| work | size | OASIS | eager peer |", self.result("report.txt"))
+        self.assertIn("took 0.7 s, and kept the GPU busy for 0.4 s\n  0.1 s in 30 calls of gelu<float>(int)\n", self.result("report.txt"))
 
     def test_steps_json_keeps_its_released_steps_and_fields(self) -> None:
         released = json.loads((REPOSITORY / "tests/compat/b5350ce6/steps.json").read_text())
@@ -234,19 +242,45 @@ class Script(MachineTest):
             self.assertEqual(now["status"], then["status"])
             self.assertEqual({key: type(now[key]) for key in then}, {key: type(value) for key, value in then.items()})
 
-    def test_a_mocked_report_says_so_and_has_no_times(self) -> None:
+    def test_a_mocked_report_says_so_also_in_its_table(self) -> None:
         report = self.check(0, OASIS_CUSTOM_KERNELS="off", BEFORE='[ -z "$OASIS_CUSTOM_KERNELS" ] || exit 1')
-        self.assertIn("MOCKED", report)
+        self.assertRegex(report, r"(?s)\nMOCKED: .*\n\| MOCKED work \|")
         self.assertNotIn("1.3B model", report)
-        self.assertNotIn("| OASIS |", report)
 
     def test_no_step_passes_on_the_cpu_or_with_all_tests_skipped(self) -> None:
         self.write("tests/mock_cuda/values/compare.py", "print('warning: The CPU is used until then.')")
         self.assertIn("\npassed: random-weights\n", self.check(1, RESULT="SKIPPED", RAN_ON="cpu"))
 
-    def test_a_kernel_that_falls_back_fails_its_step(self) -> None:
-        report = self.check(1, BEFORE="[[ $1 != attention ]] || echo warning: CUDA kernel gelu failed its self-check")
-        self.assertRegex(report, "(?s)\nfailed: attention\n.*CUDA kernel gelu")
+    def test_a_kernel_that_falls_back_fails_the_check_but_no_step_that_only_uses_it(self) -> None:
+        report = self.check(1, "golden-fp32 train-step",
+                            BEFORE='echo "warning: CUDA kernel gelu failed its self-check in ${0##*/}"; echo warning: it is slow')
+        self.assertIn("replaced gelu after a failed self-check, in these steps: golden-fp32 random-weights train-step\n", report)
+        self.assertIn("\nfailed: nothing\n", report)
+        self.assertIn("640x320 | 5 |", report)
+        self.assertEqual([report.count(text) for text in ("warning: CUDA kernel gelu", "warning: it is slow")], [1, 1])
+
+    def test_a_warning_does_not_hide_the_last_words_of_a_failed_command(self) -> None:
+        self.assertIn("\n  invalid pointer\n", self.check(1, "kernels", BEFORE="echo warning: slow; echo invalid pointer; exit 134"))
+
+    def test_an_exclusive_gpu_gets_one_process_at_a_time(self) -> None:
+        self.write("tests/mock_cuda/values/compare.py", "import sys; print(*sys.argv)")
+        with (self.checkout / "scripts/checks/machine.py").open("a") as module:
+            module.write("available_cores = lambda: 16\n")
+        result = self.script("gpu_check self-check programs kernels upscale-8gb", 1, OASIS_BIN_DIR="gpu-pack/bin",
+                             MOCK_COMPUTE_MODE="Exclusive_Process")
+        self.assertNotRegex(result.stdout, "started\n.*started")
+        self.assertIn("upscale-8gb (needs a GPU whose compute mode is not EXCLUSIVE_PROCESS)", result.stdout)
+        self.assertIn("--jobs 1 ", self.result("log.txt"))
+
+    def test_the_peers_run_in_the_python_of_a_conda_environment(self) -> None:
+        self.write("../conda/conda-meta/history", "")
+        self.write("../conda/bin/python3", '#!/bin/bash\nPYTHONPATH=$PYTHONPATH:$HOME/conda exec "$FAKE_PYTHON" "$@"')
+        self.write("../conda/torch.py", "")
+        self.write("../own/diffusers.py", "")
+        self.write("build/conda-prefix", str(self.root / "dependencies"))
+        self.write("scripts/compare", "import sys; open(sys.argv[-1], 'w').write('{\"settings\": \"\"}')")
+        report = self.check(0, "--peers diffusers-eager", PATH=f"{self.root}/conda/bin:{self.root}/bin", PYTHONPATH=str(self.root / "own"))
+        self.assertIn("\npassed: diffusers-eager\n", report)
 
     def test_a_wrong_value_is_in_the_short_report(self) -> None:
         self.write("tests/mock_cuda/values/compare.py", "print('FAIL wan rms=9\\n' + 'noise\\n' * 100); exit(1)")

@@ -47,6 +47,14 @@ class Verdicts(unittest.TestCase):
               mock.patch.object(comparison, "on_cpu", lambda case, folder, options="": noisy if options else cpu)):
             return comparison.check(compare.Case("case", [], "t4", f"numbers<1e-4 {limits}", "train --set train.steps=2"))
 
+    def test_a_failed_self_check_is_a_fault_under_the_mock_and_one_warning_on_a_gpu(self) -> None:
+        log = "warning: CUDA kernel gelu failed its self-check on cuda:0\n"
+        mocked, real = (compare.Comparison(argparse.Namespace(build=Path(), real=real), Path()) for real in (False, True))
+        self.assertTrue(mocked.find_fault(log))
+        with mock.patch.object(compare, "say") as say:
+            self.assertEqual([real.find_fault(log), real.find_fault(log)], [None, None])
+        say.assert_called_once_with(log.strip())
+
     def test_a_small_tensor_may_differ_by_ten_times_its_noise(self) -> None:
         self.assertTrue(self.check(run(moment=1.09), noisy=run(moment=1.01)).passed)
         outcome = self.check(run(moment=1.11), noisy=run(moment=1.01))

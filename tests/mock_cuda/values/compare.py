@@ -21,6 +21,7 @@ import time
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Optional
 from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
@@ -30,6 +31,7 @@ sys.path[1:1] = [str(SOURCE / "scripts"), str(SOURCE / "tests/support")]
 import fixtures  # noqa: E402
 import forked  # noqa: E402
 from checks.machine import AMPERE, find_gpus  # noqa: E402
+from checks.runner import FAILED_KERNEL  # noqa: E402
 from results import Results, differences, read_results, report_rows  # noqa: E402
 from trained_tensors import UPDATE, Errors, Measure  # noqa: E402
 
@@ -70,7 +72,7 @@ REFERENCE_OPTIONS = {
     "critic_trainer": "--set precision=fp32",
 }
 VARIABLE = re.compile(r"\b([A-Z][A-Z_0-9]*)='([^']*)'")
-FAULTS = re.compile(r".*(\[mock\] problem|failed its self-check|has no CUDA kernels|[Tt]he CPU is used).*")
+FAULTS = re.compile(r".*(\[mock\] problem|has no CUDA kernels|[Tt]he CPU is used).*")
 
 
 @dataclasses.dataclass
@@ -126,6 +128,11 @@ class Reference:
     noise_runs: int = 0
 
 
+def say(text: str) -> None:
+    """Prints with one write, so that the lines of several threads do not mix."""
+    print(text + "\n", end="", flush=True)
+
+
 def read_cases(quick: bool = False) -> list[Case]:
     lines = [line for line in (HERE / "cases.txt").read_text().splitlines() if line and not line.startswith("#")]
     lines = [re.sub(r"\[(.*?)\|(.*?)\]", r"\2" if quick else r"\1", line) for line in lines]
@@ -159,6 +166,17 @@ class Comparison:
         self.options = options
         self.work = work
         self.mock = options.build / "mock_cuda"
+        self.failed_kernels: set[str] = set()
+
+    def find_fault(self, log: str) -> Optional[re.Match[str]]:
+        """On a real GPU, a failed self-check only warns, so that the other kernels still get a verdict."""
+        if not self.options.real:
+            return FAULTS.search(log) or FAILED_KERNEL.search(log)
+        for match in FAILED_KERNEL.finditer(log):
+            if match[1] not in self.failed_kernels:
+                self.failed_kernels.add(match[1])
+                say(match[0])
+        return FAULTS.search(log)
 
     def run(self, lines: list[str], launcher: list[str], folder: Path, variables: dict[str, str]) -> Results:
         shutil.rmtree(folder, ignore_errors=True)
@@ -177,7 +195,7 @@ class Comparison:
                 status = start([self.options.build / "bin" / program, *arguments], cwd=folder, env=environment,
                                stdin=subprocess.DEVNULL, stdout=log, stderr=log).returncode
             text = (folder / "log.txt").read_text(errors="replace")
-            fault = FAULTS.search(text)
+            fault = self.find_fault(text)
             if status != 0 or fault:
                 cause = fault or re.search(r"(?m)^error: .*", text)
                 raise RuntimeError(f"{cause[0][:130] if cause else f'exit status {status}'}\nin {folder}:\n{text[-3000:]}")
@@ -273,7 +291,7 @@ class Comparison:
             control = self.attempt(case, references, folder / "without-kernels", {"OASIS_CUSTOM_KERNELS": "off"})
             outcome.add_remark(f"without our kernels: {control.note.splitlines()[0]}")
         outcome.seconds = time.monotonic() - start
-        print(f"{'ok  ' if outcome.passed else 'FAIL'} {case.name:20} {outcome.seconds:3.0f} s  {outcome.note}", flush=True)
+        say(f"{'ok  ' if outcome.passed else 'FAIL'} {case.name:20} {outcome.seconds:3.0f} s  {outcome.note}")
         return outcome
 
 
