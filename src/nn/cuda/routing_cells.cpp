@@ -27,9 +27,8 @@ std::optional<at::Tensor> try_routing_cells(const at::Tensor& q, const at::Tenso
   set_sizes(problem, q, grid, window);
   problem.q = operand(queries);
   problem.k = operand(keys);
-  const auto launch =
-      gpu_limits(q).tensor_cores ? kernels::routing_cells : kernels::routing_cells_plain;
-  launch(problem, cells.mutable_data_ptr<float>(), kernel_stream(q));
+  // Routing leaves the tensor-core kernel out until kernels_device_test has passed it on a GPU.
+  kernels::routing_cells_plain(problem, cells.mutable_data_ptr<float>(), kernel_stream(q));
   return cells;
 }
 

@@ -71,6 +71,7 @@ REFERENCE_OPTIONS = {
     "oasis-train": "--set precision=fp32",
     "critic_trainer": "--set precision=fp32",
 }
+UNUSED_KERNEL = "routing_cells_mma_kernel"  # Only its own tests launch it; src/nn/cuda/routing_cells.cpp says why.
 VARIABLE = re.compile(r"\b([A-Z][A-Z_0-9]*)='([^']*)'")
 FAULTS = re.compile(r".*(\[mock\] problem|has no CUDA kernels|[Tt]he CPU is used).*")
 
@@ -300,9 +301,9 @@ def check_coverage(outcomes: list[Outcome]) -> Outcome:
     launched = " ".join(name for outcome in outcomes for name in outcome.kernels if "5oasis7kernels" in name)
     sources = [path.read_text() for path in (SOURCE / "kernels").glob("*.cu") if path.name != "build_info.cu"]
     kernels = [name for text in sources for name in re.findall(r"OASIS_KERNEL\w*\(.*\)\s+void (\w+)\(", text)]
-    missing = [name for name in kernels if f"{len(name)}{name}" not in launched]
+    missing = [name for name in kernels if f"{len(name)}{name}" not in launched and name != UNUSED_KERNEL]
     all_found = len(kernels) == sum(text.count("OASIS_KERNEL") for text in sources)
-    note = f"{len(kernels) - len(missing)} of {len(kernels)} kernels launched"
+    note = f"{len(kernels) - 1 - len(missing)} of {len(kernels) - 1} kernels launched"
     note += f"; never: {', '.join(missing)}" * bool(missing) + "; a kernel's name was not found" * (not all_found)
     print(note)
     return Outcome("every-kernel", all_found and not missing, note)
