@@ -233,6 +233,9 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
         loss.warp = 0;
       },
       "A step of fast-stage1.yaml: only the latent loss, so the decoder does not run");
+  command.add_flag("--profile", options->profile,
+                   "Also profile one micro-batch and the optimizer: the slowest operators, or a "
+                   "GPU's busy time and slowest kernels");
   auto plan = std::make_shared<bool>(false);
   command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit");
   add_count_option(command, options->count);

@@ -84,6 +84,7 @@ struct TrainStepBench {
   /// random; their cost is that of the published ones.
   train::TrainConfig config;
   bool count = false;  ///< `count_work` of a micro-batch and the optimizer, instead of times
+  bool profile = false;  ///< one more micro-batch and the optimizer, under the profiler
 };
 
 /// One training step, part by part, with the optimizer of one process.

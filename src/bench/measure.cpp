@@ -59,6 +59,19 @@ std::string label_of(const Event& event) {
   return label;
 }
 
+/// The time in which at least one of `events` runs. Those of different streams may overlap.
+double covered_seconds(std::vector<const Event*> events) {
+  std::ranges::sort(events, {}, &Event::startNs);
+  std::uint64_t covered = 0, until = 0;
+  for (const Event* event : events) {
+    const std::uint64_t end = event->startNs() + event->durationNs();
+    if (end <= until) continue;
+    covered += end - std::max(until, event->startNs());
+    until = end;
+  }
+  return static_cast<double>(covered) / kGiga;
+}
+
 /// FLOP/s: the best of at least three runs and, if they are short, of half a second's worth.
 double best_rate(c10::Device device, double flops, const std::function<void()>& work) {
   constexpr double enough_seconds = 0.5;
@@ -181,24 +194,27 @@ Json timed_row(const std::string& name, std::vector<double> seconds, double flop
   return row;
 }
 
-Json longest_operators(c10::Device device, const std::function<void()>& work) {
+Profile profile_of(c10::Device device, const std::function<void()>& work) {
   using namespace torch::profiler::impl;
-  const ProfilerConfig config(ProfilerState::KINETO, /*report_input_shapes=*/true);
-  std::set<ActivityType> activities{ActivityType::CPU};
-  if (device.is_cuda()) {
-    activities.insert(ActivityType::CUDA);
-  } else {
+  const ProfilerConfig config(ProfilerState::KINETO, /*report_input_shapes=*/device.is_cpu());
+  // On a GPU, the host's operators are not recorded. That would slow down the launches, and add
+  // each named scope to the GPU's events as if it were a kernel.
+  const std::set<ActivityType> activities{device.is_cuda() ? ActivityType::CUDA
+                                                           : ActivityType::CPU};
+  if (device.is_cpu()) {
     setenv("KINETO_LOG_LEVEL", "5", /*overwrite=*/0);  // else it complains that there is no GPU
   }
   torch::autograd::profiler::prepareProfiler(config, activities);
   torch::autograd::profiler::enableProfiler(config, activities);
-  time_once(device, work);
+  Profile profile;
+  profile.seconds = time_once(device, work);
   const auto result = torch::autograd::profiler::disableProfiler();
 
   std::vector<const Event*> events;
   for (const Event& event : result->events()) {
     if (event.deviceType() == device.type()) events.push_back(&event);
   }
+  profile.busy_seconds = covered_seconds(events);
   const auto begins = [](const Event* a, const Event* b) {
     return std::tuple(a->startThreadId(), a->startNs(), b->durationNs()) <
            std::tuple(b->startThreadId(), b->startNs(), a->durationNs());
@@ -224,14 +240,14 @@ Json longest_operators(c10::Device device, const std::function<void()>& work) {
   }
   std::vector<std::pair<std::string, Sum>> longest(sums.begin(), sums.end());
   std::ranges::sort(longest, std::greater(), [](const auto& row) { return row.second.seconds; });
-  constexpr std::size_t kMost = 25;
+  constexpr std::size_t kMost = 40;
   constexpr double kLeastShare = 0.01;  // of the longest
-  Json rows = Json::array();
+  Json& rows = profile.longest;
   for (const auto& [name, sum] : longest) {
     if (rows.size() == kMost || sum.seconds < kLeastShare * longest.front().second.seconds) break;
     rows.push_back({{"name", name}, {"calls", sum.calls}, {"seconds", sum.seconds}});
   }
-  return rows;
+  return profile;
 }
 
 Json describe(const Machine& machine) {

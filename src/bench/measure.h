@@ -42,9 +42,17 @@ std::int64_t peak_bytes(c10::Device device, const std::function<void()>& work);
 /// if the number of floating-point operations is known.
 Json timed_row(const std::string& name, std::vector<double> seconds, double flops = 0);
 
-/// The operators of `work` or, on a GPU, its kernels, the longest first: name, calls, seconds
-/// without what they call in turn. Convolutions are told apart by the shapes of their inputs.
-Json longest_operators(c10::Device device, const std::function<void()>& work);
+struct Profile {
+  /// The operators or, on a GPU, the kernels and copies that any thread has launched, the longest
+  /// first: name, calls, seconds without what they call in turn. On a CPU, convolutions are told
+  /// apart by the shapes of their inputs.
+  Json longest = Json::array();
+  double seconds = 0;       ///< wall time, which includes the profiler's overhead
+  double busy_seconds = 0;  ///< the part of it in which any of them ran, listed or not
+};
+
+/// Runs `work` once under LibTorch's profiler.
+Profile profile_of(c10::Device device, const std::function<void()>& work);
 
 /// Version, device, precision and threads, and what the libraries reach here on large, regular
 /// work: a product of two square matrices, and conv3d 3x3x3 of 192 channels in channels_last_3d.

@@ -107,7 +107,7 @@ Json measure_model(const ModelBench& options, const Machine& machine) {
   }
   report["stages"] = rows;
   for (const auto& stage : stages) {
-    if (options.profile) report[stage.name] = longest_operators(machine.device, stage.run);
+    if (options.profile) report[stage.name] = profile_of(machine.device, stage.run).longest;
   }
   return report;
 }

@@ -206,6 +206,20 @@ std::vector<model::Stage> CutStep::parts() {
   return all;
 }
 
+/// Profiles one micro-batch and the optimizer, without waiting for the device between the parts.
+/// All micro-batches of a step could overflow the profiler's buffer.
+Json profile_step(CutStep& step, c10::Device device) {
+  const auto parts = step.parts();
+  const Profile profile = profile_of(device, [&] {
+    step.begin();
+    for (const auto& part : parts) part.run();
+  });
+  Json report = {{"profiled_seconds", profile.seconds}};
+  if (device.is_cuda()) report["gpu_busy_seconds"] = profile.busy_seconds;
+  report["profile"] = profile.longest;
+  return report;
+}
+
 }  // namespace
 
 std::string plan_train_step(TrainStepBench options, const Machine& machine, std::size_t width) {
@@ -276,9 +290,12 @@ Json measure_train_step(TrainStepBench options, const Machine& machine) {
                  {"peak_bytes", peak},
                  {"planned_bytes",
                   train::plan_memory(step->model().about(), config, 1, machine.device).peak()}};
+  // This follows the timing, since launches may stay slower once the profiler has run.
+  const Json profile = options.profile ? profile_step(*step, machine.device) : Json::object();
   step.reset();
   report.update(describe(machine));
   report["parts"] = rows;
+  report.update(profile);
   return report;
 }
 

@@ -41,16 +41,26 @@ TEST(Measure, RowsHaveMedianAndRate) {
 TEST(Measure, LongestOperatorsDoNotCountWhatTheyCall) {
   const at::Tensor large = at::rand({900, 900}), input = at::rand({1, 64, 40, 40});
   const at::Tensor weight = at::rand({32, 64, 3, 3});
-  const Json rows = longest_operators(c10::kCPU, [&] {
+  const Profile profile = profile_of(c10::kCPU, [&] {
     at::matmul(large, large);
     at::conv2d(input, weight);
   });
+  const Json& rows = profile.longest;
   EXPECT_EQ(rows.front().at("name"), "aten::mm");  // inside of aten::matmul
   EXPECT_EQ(rows.front().at("calls"), 1);
   const auto names = names_of(rows);
   EXPECT_TRUE(std::any_of(names.begin(), names.end(), [](const std::string& name) {
     return name.ends_with("convolution 1x64x40x40 32x64x3x3");
   })) << rows.dump(1);
+}
+
+TEST(Measure, BusyTimeCountsOverlappingEventsOnce) {
+  const at::Tensor matrix = at::rand({64, 64});
+  const Profile profile = profile_of(c10::kCPU, [&] { at::matmul(matrix, matrix); });
+  // The rows leave out what an operator calls, so they cover each moment at most once.
+  double listed = 0;
+  for (const Json& row : profile.longest) listed += row.at("seconds").get<double>();
+  EXPECT_NEAR(profile.busy_seconds, listed, 0.1 * listed);
 }
 
 TEST(Benchmarks, ModelAndAttentionGiveARowForEachPart) {
@@ -128,6 +138,7 @@ TEST(Benchmarks, TrainingStepIsMeasuredPartByPart) {
   options.config.data.frames = 5;
   options.config.data.width = options.config.data.height = 64;
   options.config.loss.flow = train::FlowKind::off;
+  options.profile = true;
   const Json report = measure_train_step(options, kOnce);
   EXPECT_TRUE(report.at("finite").get<bool>());
   double whole = 0;
@@ -136,6 +147,9 @@ TEST(Benchmarks, TrainingStepIsMeasuredPartByPart) {
   }
   EXPECT_DOUBLE_EQ(report.at("step_seconds"), whole);
   EXPECT_GT(report.at("peak_bytes"), report.at("parts")[1].at("peak_bytes"));
+  EXPECT_GT(report.at("profiled_seconds"), 0);
+  EXPECT_FALSE(report.at("profile").empty());
+  EXPECT_FALSE(report.contains("gpu_busy_seconds"));
 }
 
 #ifdef OASIS_WITH_MEDIA
