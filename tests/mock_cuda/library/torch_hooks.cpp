@@ -21,6 +21,7 @@
 #include <mutex>
 #include <numeric>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -34,6 +35,8 @@
 #define MOCK_COPY_SYMBOL "_ZN2at6native5copy_ERNS_6TensorERKS1_b"
 #define MOCK_ITEM_SYMBOL "_ZN2at6native24_local_scalar_dense_cudaERKNS_6TensorE"
 #define MOCK_SUM_SYMBOL "_ZN2at4_ops3sum4callERKNS_6TensorESt8optionalIN3c1010ScalarTypeEE"
+#define MOCK_PAD_SYMBOL \
+  "_ZN2at4_ops15constant_pad_nd4callERKNS_6TensorEN3c108ArrayRefINS5_6SymIntEEERKNS5_6ScalarE"
 #define MOCK_ATTENTION_SYMBOL                                                       \
   "_ZN2at6native44_scaled_dot_product_efficient_attention_cudaERKNS_6TensorES3_S3_" \
   "RKSt8optionalIS1_"                                                               \
@@ -140,12 +143,13 @@ void fill_frame(void* host, std::size_t bytes) {
   _exit(0);
 }
 
+std::atomic<int> steps = 0;
+
 /// A training step ends by downloading a short vector of doubles. Its last four values are the time
 /// spent waiting for data and the signals that any rank has received, which would stop the run.
 void fill_doubles(void* host, std::size_t bytes, double value) {
   constexpr std::size_t fewest = 6, most = 32, signals = 4;
   static const int step_limit = static_cast<int>(setting("MOCK_CUDA_STEPS", 0));
-  static std::atomic<int> steps = 0;
   fill<double>(host, bytes, value);
   const std::size_t size = bytes / sizeof(double);
   if (!source.is_vector || size < fewest || size > most) return;
@@ -153,6 +157,19 @@ void fill_doubles(void* host, std::size_t bytes, double value) {
   count("steps");
   begin_steady_state();
   if (++steps == step_limit) end_with_all_ranks();
+}
+
+/// The summary of an adapter pads a vector to a multiple of this size, sums it into that many
+/// floats, and downloads them (src/model/oasis/adapter_summary.cpp).
+constexpr std::int64_t kSummarySize = 17;
+thread_local bool padded_for_summary = false, refuses_download = false;
+
+/// An invented summary would differ from the one in a model, which would be refused as edited. If
+/// the download fails instead, OASIS warns and skips that check. After a training step the download
+/// succeeds, so that saving runs as it does on a GPU.
+void refuse_summary(std::size_t bytes) {
+  if (!source.is_vector || bytes != kSummarySize * sizeof(float)) return;
+  refuses_download = std::exchange(padded_for_summary, false) && steps == 0;
 }
 
 /// Fills an int32 download with 0, 1, 2, ..., because such tensors are offsets, which must ascend.
@@ -176,6 +193,7 @@ void fill_download(void* host, std::size_t bytes) {
   switch (source.is_frame ? c10::kShort : source.dtype) {
     case c10::kFloat:
       fill<float>(host, bytes, real);
+      refuse_summary(bytes);
       break;
     case c10::kDouble:
       fill_doubles(host, bytes, real);
@@ -239,7 +257,9 @@ at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from, bool non
   }
   // A copy that converts the dtype re-enters this hook; the innermost call is the actual transfer.
   const SourceScope scope({from.scalar_type(), from.dim() == 1, is_frame(from, non_blocking)});
-  return real(to, from, non_blocking);
+  at::TensorBase& result = real(to, from, non_blocking);
+  if (std::exchange(refuses_download, false)) throw std::runtime_error("a dry run has no values");
+  return result;
 }
 
 c10::Scalar on_item(const at::TensorBase& tensor) asm(MOCK_ITEM_SYMBOL);
@@ -257,6 +277,17 @@ at::TensorBase on_sum(const at::TensorBase& tensor, std::optional<c10::ScalarTyp
     checksummed_words += tensor.numel();
   }
   return real(tensor, dtype);
+}
+
+/// `pad` really holds `c10::SymInt`, whose plain integers have the layout of int64.
+at::TensorBase on_pad(const at::TensorBase& tensor, c10::IntArrayRef pad,
+                      const c10::Scalar& value) asm(MOCK_PAD_SYMBOL);
+at::TensorBase on_pad(const at::TensorBase& tensor, c10::IntArrayRef pad,
+                      const c10::Scalar& value) {
+  static const auto real = reinterpret_cast<decltype(&on_pad)>(torch_function(MOCK_PAD_SYMBOL));
+  padded_for_summary = tensor.is_cuda() && tensor.dim() == 1 && pad.size() == 2 &&
+                       (tensor.numel() + pad[1]) % kSummarySize == 0;
+  return real(tensor, pad, value);
 }
 
 /// The memory-efficient backward kernel only ever follows this forward call, with the same heads.
