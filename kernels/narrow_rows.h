@@ -19,12 +19,17 @@ struct NarrowRowLaunch {
 };
 
 /// Throws std::runtime_error unless rows are whole chunks, at most 768 channels, and `aligned`.
-inline NarrowRowLaunch narrow_row_launch(const char* name, std::int64_t rows, int channels,
-                                         bool aligned) {
+inline void require_narrow_rows(const char* name, int channels, bool aligned) {
   if (channels <= 0 || channels % 8 != 0 || channels > kMaxNarrowRowChannels || !aligned) {
     throw std::runtime_error(std::string(name) +
                              " takes rows of 8, 16, ... 768 channels at multiples of 16 bytes");
   }
+}
+
+/// Throws as `require_narrow_rows` does.
+inline NarrowRowLaunch narrow_row_launch(const char* name, std::int64_t rows, int channels,
+                                         bool aligned) {
+  require_narrow_rows(name, channels, aligned);
   NarrowRowLaunch result;
   while ((kNarrowRowItems * 8 << result.log2_lanes) < channels) ++result.log2_lanes;
   const int rows_per_block = kNarrowRowThreads >> result.log2_lanes;

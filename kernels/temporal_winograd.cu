@@ -2,6 +2,7 @@
 
 #include <device_intrinsics.h>
 
+#include "kernels/host_device.h"
 #include "kernels/narrow_rows.h"
 #include "kernels/silu.h"
 
@@ -11,13 +12,30 @@ namespace {
 /// Eight channels of a pixel in four frames.
 using FrameChunks = float[kWinogradFrames][8];
 
-/// Returns the offset of this thread's chunk `item` within a frame or plane, or -1 if the chunk is
-/// beyond the last pixel or channel.
-OASIS_DEVICE std::int64_t chunk_offset(const WinogradPlanes& planes, int item, int log2_lanes) {
-  const std::int64_t pixel = narrow_row(log2_lanes);
-  const int channel = narrow_row_channel(item, log2_lanes);
-  return pixel < planes.pixels && channel < planes.channels ? pixel * planes.channels + channel
-                                                            : -1;
+/// Each thread has one chunk, and a block has as many whole pixels as fit. With several chunks, a
+/// thread would lack the registers to start all its loads at once, and wait for each in turn.
+constexpr int kWinogradThreads = 192;
+constexpr int kWinogradBlocksPerSm = 4;
+/// Each thread's sums of squares, then each pixel's scales, for four frames.
+constexpr int kWinogradSums = kWinogradThreads * kWinogradFrames;
+constexpr int kWinogradSharedBytes = 2 * kWinogradSums * sizeof(float);
+
+OASIS_SHARED_INLINE int pixels_per_block(const WinogradPlanes& planes) {
+  return kWinogradThreads / (planes.channels / 8);
+}
+
+struct ChunkPlace {
+  int pixel;  ///< within the block
+  int channel;
+  std::int64_t offset;  ///< within a frame or plane
+  bool inside;          ///< false for a thread that has no chunk
+};
+
+OASIS_DEVICE ChunkPlace chunk_place(const WinogradPlanes& planes) {
+  const int chunks = planes.channels / 8, pixels = pixels_per_block(planes);
+  const int pixel = thread_index() / chunks, channel = thread_index() % chunks * 8;
+  const std::int64_t row = static_cast<std::int64_t>(block_index().x) * pixels + pixel;
+  return {pixel, channel, row * planes.channels + channel, pixel < pixels && row < planes.pixels};
 }
 
 /// Applies the output transform to one chunk, multiplies by `scale` and adds `bias`.
@@ -40,19 +58,10 @@ OASIS_DEVICE void load_products(const WinogradPlanes& products, std::int64_t off
   }
 }
 
-/// Applies the input transform to one chunk of six frames (two of `context`, then four of
-/// `frames`), and stores the last two frames as the new context.
-template <class T>
-OASIS_DEVICE void store_planes(const FrameChunks& frames, T* context, const WinogradPlanes& planes,
+/// Applies the input transform to one chunk of six frames: `d0`, `d1` and the four `frames`.
+OASIS_DEVICE void store_planes(const float (&d0)[8], const float (&d1)[8],
+                               const FrameChunks& frames, const WinogradPlanes& planes,
                                std::int64_t offset) {
-  T* older = context + offset;
-  T* newer = older + planes.pixels * planes.channels;
-  float d0[8];
-  float d1[8];
-  load_floats(older, d0);
-  load_floats(newer, d1);
-  store_floats(older, frames[2]);
-  store_floats(newer, frames[3]);
   float v[kWinogradPlanes][8];
   OASIS_UNROLL for (int i = 0; i < 8; ++i) {
     const float d2 = frames[0][i], d3 = frames[1][i], d4 = frames[2][i], d5 = frames[3][i];
@@ -68,84 +77,112 @@ OASIS_DEVICE void store_planes(const FrameChunks& frames, T* context, const Wino
   }
 }
 
-/// Applies the norm, SiLU and input transform to this thread's chunks. All threads must call it.
-template <class T>
-OASIS_DEVICE void activate_into_planes(FrameChunks (&chunks)[kNarrowRowItems], const T* gain,
-                                       T* context, const WinogradPlanes& planes, int log2_lanes) {
-  float scales[kWinogradFrames];
+/// Returns the norm's scale for each pixel of the block and each frame. All threads must call it.
+OASIS_DEVICE SharedPtr<float> norm_scales(const FrameChunks& frames, const WinogradPlanes& planes) {
+  const SharedPtr<float> sums = shared_array<float>(0, kWinogradSums);
+  const SharedPtr<float> scales = shared_array<float>(kWinogradSharedBytes / 2, kWinogradSums);
   OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
     float squares = 0.0f;
-    OASIS_UNROLL for (int item = 0; item < kNarrowRowItems; ++item) {
-      OASIS_UNROLL for (float value : chunks[item][frame]) squares += value * value;
-    }
-    scales[frame] = pixel_norm_scale(narrow_row_sum(squares, log2_lanes), planes.channels);
+    OASIS_UNROLL for (float value : frames[frame]) squares += value * value;
+    sums[thread_index() * kWinogradFrames + frame] = squares;
   }
-  OASIS_UNROLL for (int item = 0; item < kNarrowRowItems; ++item) {
-    const std::int64_t offset = chunk_offset(planes, item, log2_lanes);
-    if (offset < 0) continue;
-    float gains[8];
-    load_floats(gain + narrow_row_channel(item, log2_lanes), gains);
-    OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
-      OASIS_UNROLL for (int i = 0; i < 8; ++i) {
-        chunks[item][frame][i] = silu(chunks[item][frame][i] * scales[frame] * gains[i]);
-      }
+  syncthreads();
+  const int chunks = planes.channels / 8, count = pixels_per_block(planes) * kWinogradFrames;
+  for (int i = thread_index(); i < count; i += kWinogradThreads) {
+    const int pixel = i / kWinogradFrames, frame = i % kWinogradFrames;
+    float squares = 0.0f;
+    for (int chunk = 0; chunk < chunks; ++chunk) {
+      const float part = sums[(pixel * chunks + chunk) * kWinogradFrames + frame];
+      squares += part;
     }
-    store_planes(chunks[item], context, planes, offset);
+    scales[i] = pixel_norm_scale(squares, planes.channels);
   }
+  syncthreads();
+  return scales;
+}
+
+/// Applies the norm, SiLU and input transform to the chunk that `load(place, frames)` reads, and
+/// stores the last two frames as the new context. All threads must call it.
+template <class T, class Load>
+OASIS_DEVICE void activate_into_planes(const Load& load, const T* gain, T* context,
+                                       const WinogradPlanes& planes) {
+  const ChunkPlace place = chunk_place(planes);
+  const std::int64_t older = place.offset, newer = older + planes.pixels * planes.channels;
+  FrameChunks frames = {};
+  Vec16 packed_older = {};
+  Vec16 packed_newer = {};
+  if (place.inside) {
+    packed_older = load_16(context + older);
+    packed_newer = load_16(context + newer);
+    load(place, frames);
+  }
+  const SharedPtr<float> scales = norm_scales(frames, planes);
+  if (!place.inside) return;
+  float gains[8];
+  load_floats(gain + place.channel, gains);
+  OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
+    const float scale = scales[place.pixel * kWinogradFrames + frame];
+    OASIS_UNROLL for (int i = 0; i < 8; ++i) {
+      frames[frame][i] = silu(frames[frame][i] * scale * gains[i]);
+    }
+  }
+  store_floats(context + older, frames[2]);
+  store_floats(context + newer, frames[3]);
+  float d0[8];
+  float d1[8];
+  unpack_floats<T>(packed_older, d0);
+  unpack_floats<T>(packed_newer, d1);
+  store_planes(d0, d1, frames, planes, place.offset);
 }
 
 template <class T>
-OASIS_KERNEL(kNarrowRowThreads)
-void winograd_input_kernel(const T* x, const T* gain, T* context, WinogradPlanes planes,
-                           int log2_lanes) {
-  FrameChunks chunks[kNarrowRowItems] = {};
-  OASIS_UNROLL for (int item = 0; item < kNarrowRowItems; ++item) {
-    const std::int64_t offset = chunk_offset(planes, item, log2_lanes);
-    if (offset < 0) continue;
+OASIS_KERNEL(kWinogradThreads, kWinogradBlocksPerSm)
+void winograd_input_kernel(const T* x, const T* gain, T* context, WinogradPlanes planes) {
+  const auto load = [&](const ChunkPlace& place, FrameChunks& frames) {
     OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
-      load_floats(x + frame * planes.pixels * planes.channels + offset, chunks[item][frame]);
+      load_floats(x + frame * planes.pixels * planes.channels + place.offset, frames[frame]);
     }
-  }
-  activate_into_planes(chunks, gain, context, planes, log2_lanes);
+  };
+  activate_into_planes(load, gain, context, planes);
 }
 
 template <class T>
-OASIS_KERNEL(kNarrowRowThreads)
+OASIS_KERNEL(kWinogradThreads, kWinogradBlocksPerSm)
 void winograd_between_kernel(WinogradPlanes planes, float scale, const T* bias, const T* gain,
-                             T* context, int log2_lanes) {
-  FrameChunks chunks[kNarrowRowItems] = {};
-  OASIS_UNROLL for (int item = 0; item < kNarrowRowItems; ++item) {
-    const std::int64_t offset = chunk_offset(planes, item, log2_lanes);
-    if (offset < 0) continue;
-    load_products(planes, offset, scale, bias + narrow_row_channel(item, log2_lanes), chunks[item]);
-  }
-  activate_into_planes(chunks, gain, context, planes, log2_lanes);
+                             T* context) {
+  const auto load = [&](const ChunkPlace& place, FrameChunks& frames) {
+    load_products(planes, place.offset, scale, bias + place.channel, frames);
+  };
+  activate_into_planes(load, gain, context, planes);
 }
 
 template <class T>
-OASIS_KERNEL(kNarrowRowThreads)
+OASIS_KERNEL(kWinogradThreads, kWinogradBlocksPerSm)
 void winograd_output_kernel(WinogradPlanes products, float scale, const T* bias, const T* residual,
-                            T* out, int log2_lanes) {
-  OASIS_UNROLL for (int item = 0; item < kNarrowRowItems; ++item) {
-    const std::int64_t offset = chunk_offset(products, item, log2_lanes);
-    if (offset < 0) continue;
-    FrameChunks frames;
-    load_products(products, offset, scale, bias + narrow_row_channel(item, log2_lanes), frames);
-    OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
-      const std::int64_t at = frame * products.pixels * products.channels + offset;
-      float added[8];
-      load_floats(residual + at, added);
-      OASIS_UNROLL for (int i = 0; i < 8; ++i) frames[frame][i] += added[i];
-      store_floats(out + at, frames[frame]);
-    }
+                            T* out) {
+  const ChunkPlace place = chunk_place(products);
+  if (!place.inside) return;
+  const std::int64_t frame_size = products.pixels * products.channels;
+  Vec16 packed[kWinogradFrames];
+  OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
+    packed[frame] = load_16(residual + frame * frame_size + place.offset);
+  }
+  FrameChunks frames;
+  load_products(products, place.offset, scale, bias + place.channel, frames);
+  OASIS_UNROLL for (int frame = 0; frame < kWinogradFrames; ++frame) {
+    float added[8];
+    unpack_floats<T>(packed[frame], added);
+    OASIS_UNROLL for (int i = 0; i < 8; ++i) frames[frame][i] += added[i];
+    store_floats(out + frame * frame_size + place.offset, frames[frame]);
   }
 }
 
-NarrowRowLaunch winograd_grid(const WinogradPlanes& planes, const void* a, const void* b,
-                              const void* c) {
+Index3 winograd_grid(const WinogradPlanes& planes, const void* a, const void* b, const void* c) {
   bool aligned = aligned_16(a) && aligned_16(b) && aligned_16(c);
   for (const void* plane : planes.plane) aligned = aligned && aligned_16(plane);
-  return narrow_row_launch("temporal_winograd", planes.pixels, planes.channels, aligned);
+  require_narrow_rows("temporal_winograd", planes.channels, aligned);
+  const int pixels = pixels_per_block(planes);
+  return {static_cast<int>((planes.pixels + pixels - 1) / pixels)};
 }
 
 }  // namespace
@@ -155,9 +192,9 @@ void winograd_input(Element element, const void* x, const void* gain, void* cont
   const auto grid = winograd_grid(planes, x, gain, context);
   with_half(element, [&](auto type) {
     using T = typename decltype(type)::Type;
-    launch("winograd_input", {grid.blocks}, kNarrowRowThreads, 0, stream, winograd_input_kernel<T>,
-           static_cast<const T*>(x), static_cast<const T*>(gain), static_cast<T*>(context), planes,
-           grid.log2_lanes);
+    launch("winograd_input", grid, kWinogradThreads, kWinogradSharedBytes, stream,
+           winograd_input_kernel<T>, static_cast<const T*>(x), static_cast<const T*>(gain),
+           static_cast<T*>(context), planes);
   });
 }
 
@@ -166,9 +203,9 @@ void winograd_output(Element element, const WinogradPlanes& products, float scal
   const auto grid = winograd_grid(products, bias, residual, out);
   with_half(element, [&](auto type) {
     using T = typename decltype(type)::Type;
-    launch("winograd_output", {grid.blocks}, kNarrowRowThreads, 0, stream,
-           winograd_output_kernel<T>, products, scale, static_cast<const T*>(bias),
-           static_cast<const T*>(residual), static_cast<T*>(out), grid.log2_lanes);
+    launch("winograd_output", grid, kWinogradThreads, 0, stream, winograd_output_kernel<T>,
+           products, scale, static_cast<const T*>(bias), static_cast<const T*>(residual),
+           static_cast<T*>(out));
   });
 }
 
@@ -177,9 +214,9 @@ void winograd_between(Element element, const WinogradPlanes& products, float sca
   const auto grid = winograd_grid(products, bias, gain, context);
   with_half(element, [&](auto type) {
     using T = typename decltype(type)::Type;
-    launch("winograd_between", {grid.blocks}, kNarrowRowThreads, 0, stream,
+    launch("winograd_between", grid, kWinogradThreads, kWinogradSharedBytes, stream,
            winograd_between_kernel<T>, products, scale, static_cast<const T*>(bias),
-           static_cast<const T*>(gain), static_cast<T*>(context), grid.log2_lanes);
+           static_cast<const T*>(gain), static_cast<T*>(context));
   });
 }
 

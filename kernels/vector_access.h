@@ -7,6 +7,14 @@
 /// Neighbouring elements of a row, moved together and held as floats.
 namespace oasis::kernels {
 
+/// Converts the eight 16-bit elements of `packed`.
+template <class Half>
+OASIS_DEVICE void unpack_floats(const Vec16& packed, float (&values)[8]) {
+  OASIS_UNROLL for (int i = 0; i < 4; ++i) {
+    unpack_2<Half>(packed.words[i], values[2 * i], values[2 * i + 1]);
+  }
+}
+
 /// `count` elements; 8 are moved by 16-byte instructions and need a 16-byte aligned address.
 template <int count, class T>
 OASIS_DEVICE void load_floats(const T* source, float (&values)[count]) {
@@ -18,10 +26,7 @@ OASIS_DEVICE void load_floats(const T* source, float (&values)[count]) {
     memcpy(values, &low, sizeof low);
     memcpy(values + 4, &high, sizeof high);
   } else {
-    const Vec16 packed = load_16(source);
-    OASIS_UNROLL for (int i = 0; i < 4; ++i) {
-      unpack_2<T>(packed.words[i], values[2 * i], values[2 * i + 1]);
-    }
+    unpack_floats<T>(load_16(source), values);
   }
 }
 
