@@ -136,6 +136,16 @@ LayerCall biased_residual_work(const WorkInputs& make) {
           [](Tensors& in) { return Tensors{model::add_biased(in[0], in[2], in[1])}; }};
 }
 
+/// The upsampling to the output's size, with its convolution.
+LayerCall biased_interleave_work(const WorkInputs& make) {
+  constexpr std::int64_t channels = 2 * kVaeChannels;
+  const at::Tensor frames =
+      at::randn({4, make.height / 2, make.width / 2, channels}, make.tensors()).movedim(3, 1);
+  const at::Tensor weight = 0.02 * at::randn({kVaeChannels, channels, 3, 3}, make.tensors());
+  return {{frames, weight, at::randn({kVaeChannels}, make.tensors())},
+          [](Tensors& in) { return Tensors{model::upsampled_conv_folded(in[0], in[1], in[2])}; }};
+}
+
 /// A whole residual block. The FLOPs are those of its two direct convolutions.
 LayerCall temporal_winograd_work(const WorkInputs& make) {
   nn::ParameterStore store(make.tensors());

@@ -27,6 +27,7 @@
   ROW(gelu, network, false)                \
   ROW(norm_silu, network, true)            \
   ROW(biased_residual, network, false)     \
+  ROW(biased_interleave, network, false)   \
   ROW(temporal_winograd, network, false)   \
   ROW(window_attention, network, true)     \
   ROW(block_attention, tensor_core, false) \
@@ -112,6 +113,12 @@ at::Tensor winograd_block(const at::Tensor& x, const at::Tensor& residual,
 /// layout. Call it only if `pixel_kernel_enabled` allows `norm_silu`.
 at::Tensor norm_silu_backward(const at::Tensor& gradient, const at::Tensor& x,
                               const at::Tensor& gain) OASIS_NN_CUDA;
+
+/// Adds `bias`, one value for each channel of `phases`, and interleaves the phases of an upsampling
+/// (kernels/biased_interleave.h). `[B, 2C, T, H, W]` becomes `[B, C, 2T, H, W]`, and
+/// `[N, 4C, H + 1, W + 1]` becomes `[N, C, 2H, 2W]`, with channels last. Call it only if
+/// `pixel_kernel_enabled` allows `biased_interleave` for C channels. Not differentiable.
+at::Tensor biased_interleave(const at::Tensor& phases, const at::Tensor& bias) OASIS_NN_CUDA;
 
 // Each function below runs its kernel if that kernel is enabled and supports the tensors. Otherwise
 // it returns false or nullopt, and the caller uses LibTorch's operators.

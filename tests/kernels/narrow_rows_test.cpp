@@ -2,8 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "element_array.h"
+#include "kernels/biased_interleave.cu"
 #include "kernels/biased_residual.cu"
 #include "kernels/norm_silu.cu"
+#include "kernels/temporal_winograd.cu"
 
 namespace oasis::kernels::narrow_rows_test {
 namespace {
@@ -111,6 +113,44 @@ TEST(BiasedResidual, AddsBothAndRoundsOnce) {
             << rows << " x " << channels << ", " << name_of(element);
       }
     }
+  }
+}
+
+TEST(BiasedInterleave, MovesTheFourPhasesOfAPixelToItsCorners) {
+  for (const auto& [cols, channels] : kShapes) {
+    const Problem p(2 * (cols + 1) * 4, channels, Element::bf16);
+    ElementArray bias(Element::bf16, 4 * channels), out(Element::bf16, 4 * cols * channels);
+    bias.fill_normal(5);
+    biased_interleave(Element::bf16, p.x.data(), bias.data(),
+                      {false, 1, 1, static_cast<std::int64_t>(cols), static_cast<int>(channels)},
+                      out.data(), nullptr);
+    finish();
+    for (std::size_t i = 0; i < out.size(); ++i) {
+      const std::size_t c = i % channels, pixel = i / channels;
+      const std::size_t a = pixel / (2 * cols), x = pixel / 2 % cols, b = pixel % 2;
+      const std::size_t channel = (2 * a + b) * channels + c;
+      const double expected =
+          p.x.get((a * (cols + 1) + x + b) * 4 * channels + channel) + bias.get(channel);
+      ASSERT_NEAR(out.get(i), expected, tolerance_of(Element::bf16) * std::fabs(expected))
+          << cols << " x " << channels;
+    }
+  }
+}
+
+// The self-check compares all three transforms with their definitions, but at one width.
+TEST(WinogradInput, NormalisesEachPixelAtEveryWidth) {
+  for (const auto& [pixels, channels] : kShapes) {
+    const Problem p(kWinogradFrames * pixels, channels, Element::bf16);
+    const std::size_t size = pixels * channels;
+    ElementArray all_planes(Element::f16, kWinogradPlanes * size);
+    WinogradPlanes planes{{}, static_cast<std::int64_t>(pixels), static_cast<int>(channels)};
+    for (std::size_t i = 0; i < kWinogradPlanes; ++i) planes.plane[i] = all_planes.at(i * size);
+    Problem last_two(2 * pixels, channels, Element::bf16);
+    for (std::size_t i = 0; i < 2 * size; ++i) last_two.x.set(i, p.x.get(2 * size + i));
+    ElementArray context = last_two.y;
+    winograd_input(Element::bf16, p.x.data(), p.gain.data(), context.data(), planes, nullptr);
+    finish();
+    expect_norm(last_two, context, false);
   }
 }
 

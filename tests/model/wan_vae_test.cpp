@@ -238,5 +238,17 @@ TEST(UpsampledConv, FoldedEqualsEnlargedThenConvolved) {
   }
 }
 
+TEST(PatchConv, EqualsTheConvolutionOfEachPixel) {
+  for (const auto& [height, width] : {std::pair{4, 4}, std::pair{8, 12}}) {
+    const at::Tensor x = named_tensor("x", {2, 5, 4, height, width}, 1.0);
+    const at::Tensor weight = named_tensor("weight", {3, 5, 3, 3, 3}, 0.3);
+    const at::Tensor bias = named_tensor("bias", {3}, 1.0);
+    const at::Tensor expected = at::conv3d(x, weight, bias, 1, at::IntArrayRef({0, 1, 1}));
+    const at::Tensor found = patch_conv(x, weight, bias);
+    ASSERT_EQ(found.sizes(), expected.sizes());
+    EXPECT_TRUE(at::allclose(found, expected, 1e-5, 1e-5)) << height << "x" << width;
+  }
+}
+
 }  // namespace
 }  // namespace oasis::model

@@ -10,6 +10,7 @@
 #include "core/work_step.h"
 #include "nn/attention/wide_attention.h"
 #include "nn/conv/video_conv.h"
+#include "nn/custom_kernels.h"
 #include "nn/linear.h"
 
 namespace oasis::model {
@@ -58,6 +59,12 @@ at::Tensor interleaved(const at::Tensor& phases) {
     }
   }
   return out;
+}
+
+/// Whether a kernel can add the bias and interleave the phases, for a result with the channels,
+/// dtype and device of `x`.
+bool interleaves_with_bias(const at::Tensor& x) {
+  return nn::pixel_kernel_enabled(nn::CudaKernel::biased_interleave, x);
 }
 
 /// Whether this 3x3 convolution of x goes through `nn::video_conv`.
@@ -126,8 +133,8 @@ at::Tensor CausalConv3d::forward(at::Tensor x, CausalStream& stream, const NormS
 }
 
 at::Tensor CausalConv3d::forward_unbiased(at::Tensor x, const at::Tensor& x_bias,
-                                          const NormSilu& norm, CausalStream& stream) const {
-  return run(std::move(x), x_bias, &norm, {}, stream);
+                                          const NormSilu* norm, CausalStream& stream) const {
+  return run(std::move(x), x_bias, norm, {}, stream);
 }
 
 at::Tensor CausalConv3d::run(at::Tensor x, const at::Tensor& x_bias, const NormSilu* norm,
@@ -137,7 +144,9 @@ at::Tensor CausalConv3d::run(at::Tensor x, const at::Tensor& x_bias, const NormS
   const bool alone = !slot.defined() && x.size(2) == 1;
   const std::int64_t before = alone ? 0 : kernel_t_ - 1, side = kernel_s_ / 2;
   const auto convolve = [&](const at::Tensor& frames) {
-    return alone ? last_tap(frames, bias) : frozen_conv(frames, weight_, bias, {0, side, side});
+    if (alone) return last_tap(frames, bias);
+    if (suits_patch_conv(frames, weight_)) return patch_conv(frames, weight_, bias);
+    return frozen_conv(frames, weight_, bias, {0, side, side});
   };
   const std::int64_t kept = alone ? 1 : before;
   if (norm != nullptr && !x_bias.defined() && norm->has_fused_gradient(x)) {
@@ -211,8 +220,8 @@ at::Tensor ResidualBlock::forward(const at::Tensor& x, CausalStream& stream) con
   // Convolutions on the CPU add their biases as they go; elsewhere that is a pass of its own, which
   // the norm and the sum save.
   if (without_gradients(x) && !fused_cpu_path(x)) {
-    at::Tensor y = conv_a_.forward_unbiased(x, {}, norm_a_, stream);
-    y = conv_b_.forward_unbiased(std::move(y), conv_a_.bias(), norm_b_, stream);
+    at::Tensor y = conv_a_.forward_unbiased(x, {}, &norm_a_, stream);
+    y = conv_b_.forward_unbiased(std::move(y), conv_a_.bias(), &norm_b_, stream);
     return add_biased(y, conv_b_.bias(), shortcut());
   }
   at::Tensor y = conv_a_.forward(x, stream, &norm_a_);
@@ -251,10 +260,14 @@ at::Tensor upsampled_conv(const at::Tensor& frames, const at::Tensor& weight,
 
 at::Tensor upsampled_conv_folded(const at::Tensor& frames, const at::Tensor& weight,
                                  const at::Tensor& bias) {
-  const at::Tensor phases =
-      at::conv2d(frames.contiguous(at::MemoryFormat::ChannelsLast), phase_weights(weight),
-                 bias.repeat({4}), at::IntArrayRef({1, 1}), at::IntArrayRef({1, 1}));
-  return interleaved(phases.contiguous(at::MemoryFormat::ChannelsLast));
+  const auto phases = [&](const at::Tensor& added) {
+    return at::conv2d(frames.contiguous(at::MemoryFormat::ChannelsLast), phase_weights(weight),
+                      added, at::IntArrayRef({1, 1}), at::IntArrayRef({1, 1}))
+        .contiguous(at::MemoryFormat::ChannelsLast);
+  };
+  const at::Tensor biases = bias.repeat({4});
+  return interleaves_with_bias(bias.unsqueeze(0)) ? nn::biased_interleave(phases({}), biases)
+                                                  : interleaved(phases(biases));
 }
 
 Upsample::Upsample(nn::ParameterStore& store, const std::string& name, std::int64_t channels,
@@ -265,14 +278,20 @@ Upsample::Upsample(nn::ParameterStore& store, const std::string& name, std::int6
 }
 
 at::Tensor Upsample::double_time(const at::Tensor& x, CausalStream& stream) const {
-  if (!stream.at_start) return interleaved_time(time_conv_[0].forward(x, stream));
+  const auto doubled = [&, &conv = time_conv_[0]](const at::Tensor& frames) {
+    if (!without_gradients(frames) || !interleaves_with_bias(frames)) {
+      return interleaved_time(conv.forward(frames, stream));
+    }
+    return nn::biased_interleave(conv.forward_unbiased(frames, {}, nullptr, stream), conv.bias());
+  };
+  if (!stream.at_start) return doubled(x);
   // Frame 0 passes by, unseen by the convolution: its context begins with zeros behind it.
   if (x.size(2) == 1) {
     stream.next_slot() = at::Tensor();
     return x;
   }
   const at::Tensor tail = x.narrow(2, 1, x.size(2) - 1);
-  return at::cat({x.narrow(2, 0, 1), interleaved_time(time_conv_[0].forward(tail, stream))}, 2);
+  return at::cat({x.narrow(2, 0, 1), doubled(tail)}, 2);
 }
 
 at::Tensor Upsample::forward(const at::Tensor& x, CausalStream& stream) const {

@@ -69,9 +69,9 @@ class CausalConv3d {
   at::Tensor forward(at::Tensor x, CausalStream& stream, const NormSilu* norm = nullptr,
                      const at::Tensor& residual = {}) const;
 
-  /// Of norm(x + `x_bias`), and without this layer's own bias: for callers whose next pass over the
-  /// result adds it.
-  at::Tensor forward_unbiased(at::Tensor x, const at::Tensor& x_bias, const NormSilu& norm,
+  /// Of norm(x + `x_bias`), or of x without a norm, and without this layer's own bias: for callers
+  /// whose next pass over the result adds it.
+  at::Tensor forward_unbiased(at::Tensor x, const at::Tensor& x_bias, const NormSilu* norm,
                               CausalStream& stream) const;
 
   const at::Tensor& weight() const { return weight_; }
@@ -192,6 +192,14 @@ at::Tensor from_frames(const at::Tensor& frames, std::int64_t batch);
 /// keep x for the backward pass, as LibTorch's operator would.
 at::Tensor frozen_conv(const at::Tensor& x, const at::Tensor& weight, const at::Tensor& bias,
                        at::IntArrayRef padding);
+
+/// A convolution with a `[O, C, t, 3, 3]` weight and padding 1 in space, computed as one of stride
+/// 4 whose output channels are the pixels of a 4x4 patch. The decoder's 3 colours thus become 48
+/// channels, which fill the tensor cores. The height and width of x are multiples of 4.
+at::Tensor patch_conv(const at::Tensor& x, const at::Tensor& weight, const at::Tensor& bias);
+
+/// Whether to use `patch_conv`: in 16-bit inference on a GPU, for fewer than 8 output channels.
+bool suits_patch_conv(const at::Tensor& x, const at::Tensor& weight);
 
 /// `nn::video_conv` with gradients for the frames and the residual, of which it keeps nothing for
 /// the backward pass. `weight` and `bias` get no gradient.

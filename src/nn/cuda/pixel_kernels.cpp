@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "kernels/biased_interleave.h"
 #include "kernels/biased_residual.h"
 #include "kernels/norm_silu.h"
 #include "nn/cuda/kernel_call.h"
@@ -70,6 +71,24 @@ bool try_add_biased(const at::Tensor& x, const at::Tensor& bias, const at::Tenso
   return true;
 }
 
+at::Tensor biased_interleave(const at::Tensor& phases, const at::Tensor& bias) {
+  const c10::DeviceGuard device(phases.device());
+  const bool along_time = phases.dim() == 5;
+  const at::Tensor in = phases.movedim(1, -1).contiguous();
+  const std::int64_t margin = along_time ? 0 : 1, channels = in.size(-1) / (along_time ? 2 : 4);
+  const std::int64_t rows = in.size(-3) - margin, cols = in.size(-2) - margin;
+  const std::int64_t frames = along_time ? in.size(0) * in.size(1) : in.size(0);
+  const at::Tensor out =
+      along_time ? at::empty({in.size(0), 2 * in.size(1), rows, cols, channels}, in.options())
+                 : at::empty({frames, 2 * rows, 2 * cols, channels}, in.options());
+  OASIS_RECORD_KERNEL("biased_interleave", in, out);
+  kernels::biased_interleave(kernel_element(in.scalar_type()), in.const_data_ptr(),
+                             bias.const_data_ptr(),
+                             {along_time, frames, rows, cols, static_cast<int>(channels)},
+                             out.mutable_data_ptr(), kernel_stream(in));
+  return out.movedim(-1, 1);
+}
+
 namespace self_check {
 namespace {
 
@@ -106,6 +125,24 @@ void check_biased_residual(Trial& trial) {
   const Operand bias = trial.random({kPixelChannels});
   try_add_biased(as_video(x.on_device), bias.on_device, as_video(y.on_device));
   trial.expect("output", x.on_device, x.exact + bias.exact + y.exact);
+}
+
+void check_biased_interleave(Trial& trial) {
+  constexpr std::int64_t rows = 3, cols = 7;
+  const Operand clips = trial.random({2, 2, rows, cols, 2 * kPixelChannels});
+  const Operand time_bias = trial.random({2 * kPixelChannels});
+  trial.expect("frames", biased_interleave(as_video(clips.on_device), time_bias.on_device),
+               as_video(at::stack((clips.exact + time_bias.exact).chunk(2, -1), 2).flatten(1, 2)));
+
+  const Operand frames = trial.random({2, rows + 1, cols + 1, 4 * kPixelChannels});
+  const Operand bias = trial.random({4 * kPixelChannels});
+  const auto phases = (frames.exact + bias.exact).movedim(3, 1).chunk(4, 1);
+  const auto phase = [&](std::int64_t a, std::int64_t b) {
+    return phases[static_cast<std::size_t>(2 * a + b)].narrow(2, a, rows).narrow(3, b, cols);
+  };
+  const at::Tensor aligned = at::stack({phase(0, 0), phase(0, 1), phase(1, 0), phase(1, 1)}, 2);
+  trial.expect("pixels", biased_interleave(frames.on_device.movedim(3, 1), bias.on_device),
+               at::pixel_shuffle(aligned.flatten(1, 2), 2));
 }
 
 }  // namespace self_check
