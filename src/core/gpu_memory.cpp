@@ -49,6 +49,22 @@ void replace_gpu_limit(c10::DeviceIndex index, double fraction) {
   replaced_limits[index] = {before, gpu_memory_limit(index)};
 }
 
+std::mutex failures_mutex;
+/// The number of failed allocations on each GPU when its VRAM was last measured.
+std::map<c10::DeviceIndex, std::int64_t> failures_when_measured;
+
+/// Whether LibTorch's allocator has run out of a GPU's VRAM since that was last measured.
+bool allocation_has_failed() {
+  if (!at::hasCUDA()) return false;
+  c10::DeviceAllocator& allocator = *c10::getDeviceAllocator(c10::kCUDA);
+  if (!allocator.initialized()) return false;
+  const std::lock_guard lock(failures_mutex);
+  for (c10::DeviceIndex index = 0; index < at::detail::getCUDAHooks().deviceCount(); ++index) {
+    if (allocator.getDeviceStats(index).num_ooms > failures_when_measured[index]) return true;
+  }
+  return false;
+}
+
 /// What the driver and LibTorch's allocator report of a GPU, in bytes.
 struct VramReading {
   c10::DeviceIndex index = 0;
@@ -70,6 +86,10 @@ VramReading read_vram(c10::Device device) {
   allocator.emptyCache();
   const auto [free, total] = allocator.getMemoryInfo(index);
   const auto stats = allocator.getDeviceStats(index);
+  {
+    const std::lock_guard lock(failures_mutex);
+    failures_when_measured[index] = stats.num_ooms;
+  }
   return {
       .index = index,
       .whole = {shared ? available_memory() : static_cast<std::int64_t>(free),
@@ -124,6 +144,10 @@ bool is_out_of_memory(const std::exception& error) {
   if (dynamic_cast<const std::bad_alloc*>(&error) != nullptr) return true;
   if (dynamic_cast<const c10::OutOfMemoryError*>(&error) != nullptr) return true;
   const std::string_view what = error.what();
+  // LibTorch reports a convolution whose workspace does not fit like one that cuDNN cannot compute.
+  if (what.find("unable to find an engine") != std::string_view::npos) {
+    return allocation_has_failed();
+  }
   // These are the messages of CUDA, OpenCV, LibTorch's CPU allocator, cuBLAS and cuDNN.
   return std::ranges::any_of(
       std::array{"out of memory", "not enough memory", "Insufficient memory",

@@ -40,7 +40,8 @@ void restore_gpu_limits();
 void release_memory(c10::Device device);
 
 /// Whether `error` reports a failed allocation on the host or a device. False for any
-/// `oasis::Error`.
+/// `oasis::Error`. Call it before measuring the VRAM again: a failed convolution counts only if an
+/// allocation has failed since the last measurement.
 bool is_out_of_memory(const std::exception& error);
 
 }  // namespace oasis

@@ -75,8 +75,12 @@ TEST_F(IqaHelper, OnlyItsMetricsNeedPython) {
 }
 
 TEST_F(IqaHelper, AFailureCostsOneScoreAndIsNotCached) {
-  for (const auto& [fault, code] :
-       {std::pair("death", 1), {"memory", 4}, {"error", 1}, {"nan", 1}}) {
+  for (const auto& [fault, code] : {std::pair("death", 1),
+                                    {"memory", 4},
+                                    {"workspace", 4},
+                                    {"engine", 1},
+                                    {"error", 1},
+                                    {"nan", 1}}) {
     ASSERT_EQ(run(both_, stand_in_ + " FAULT=" + fault), code) << said();
     EXPECT_THAT(said(), HasSubstr("error: a: iqa:paired not computed"));
     EXPECT_EQ(results()["clips"][0]["scores"].dump(), R"({"psnr_rgb":"inf"})");

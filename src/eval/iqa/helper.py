@@ -112,6 +112,8 @@ def explain(error: Exception, has_frames: bool) -> "dict[str, Any]":
             name in causes for name in ("DownloadBlocked", "OfflineModeIsEnabled", "LocalEntryNotFoundError")):
         return {"code": REFUSED, "error": "its weights are not in pyiqa's cache; pass --download-weights, without --offline"}
     lacks_memory = any(text in causes for text in ("MemoryError", "out of memory", "allocate memory", "bad_alloc"))
+    if "unable to find an engine" in causes:  # torch also says so if cuDNN's workspace does not fit.
+        lacks_memory = lacks_memory or sys.modules["torch"].cuda.memory_stats().get("num_ooms", 0) > 0
     summary = f"pyiqa raised {type(error).__name__}: {error}".splitlines()[0]
     from_system = isinstance(error, OSError) or any(text in str(error) for text in ("CUDA", "CUBLAS", "CUDNN", "cuDNN"))
     if has_frames and not lacks_memory and not from_system:

@@ -1,13 +1,12 @@
 #include "nn/self_check/run_checks.h"
 
-#include <c10/util/Exception.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <exception>
-#include <new>
 #include <string>
 
+#include "core/gpu_memory.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn::self_check {
@@ -17,11 +16,8 @@ std::string failure_of(const Subject& subject, CudaKernel kernel) {
   try {
     const Deviation worst = subject.check(kernel);
     return worst.acceptable() ? std::string() : worst.description;
-  } catch (const c10::OutOfMemoryError&) {
-    throw;
-  } catch (const std::bad_alloc&) {
-    throw;
   } catch (const std::exception& error) {
+    if (is_out_of_memory(error)) throw;
     const auto* ours = dynamic_cast<const Error*>(&error);
     const ExitCode code = ours != nullptr ? ours->code() : ExitCode::failed;
     if (code == ExitCode::interrupted || code == ExitCode::terminated) throw;

@@ -54,6 +54,8 @@ class Metric:
             os.kill(os.getpid(), signal.SIGKILL)
         if fault == "memory":
             raise MemoryError
+        if fault in ("workspace", "engine"):
+            raise RuntimeError("GET was unable to find an engine to execute this computation")
         if fault == "hang":
             Path("pid.part").write_text(str(os.getpid()))
             os.rename("pid.part", "pid")
@@ -65,7 +67,9 @@ TYPES = {"paired": "", "Blind": "", "downloads": "", "fid": "FID", "inception_sc
          "dmm": "DMM", "fgresq_pair": "FGResQ", "clipiqa": "CLIPIQA"}
 MODULES: "dict[str, Any]" = {
     "torch": SimpleNamespace(device=str, set_num_threads=int, manual_seed=int, uint8=None,
-                             frombuffer=lambda pixels, dtype: Image(pixels)),
+                             frombuffer=lambda pixels, dtype: Image(pixels),
+                             cuda=SimpleNamespace(
+                                 memory_stats=lambda: {"num_ooms": int(os.environ.get("FAULT") == "workspace")})),
     "pyiqa": SimpleNamespace(__version__=os.environ.get("PYIQA_VERSION", "1.0"), create_metric=Metric),
     "pyiqa.default_model_configs": SimpleNamespace(
         DEFAULT_CONFIGS={name: {"metric_opts": {"type": kind}} for name, kind in TYPES.items()}),

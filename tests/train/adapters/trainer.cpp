@@ -12,10 +12,12 @@
 #include "oasis/cli/train.h"
 #include "probe_adapter.h"
 #include "slip_adapter.h"
+#include "wide_adapter.h"
 
 int main(int argc, char** argv) {
   oasis::train::testing::register_probe();
   oasis::train::testing::register_slip();
+  oasis::train::testing::register_wide();
   oasis::train::testing::SlipAdapter::is_rebuilt =
       std::ifstream("/proc/self/exe").seekg(-1, std::ios::end).get() == '\n';
   const std::string command = argc > 1 ? argv[1] : "";
