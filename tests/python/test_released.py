@@ -2,12 +2,15 @@
 
 import csv
 import json
+import runpy
 import shutil
 import sys
 from pathlib import Path
+from typing import Any
 
 import pytest
 
+import oasis_vsr as ov
 from support import ffmpeg, restore_release, run, shell
 
 ON_CPU = "--device cpu --threads 1"
@@ -72,3 +75,43 @@ def test_a_result_keeps_its_protocol_its_frames_and_the_identity_of_its_clips() 
     Path("other").mkdir()
     ffmpeg("-i", "set/HR/bars.mkv", "-vf", "hflip", "-c:v", "ffv1", "other/bars.mkv")
     assert "ground truth" in shell(f"{compare} other", status=2)
+
+
+def register_method(release: Path) -> dict[str, Any]:
+    """Registers the adapter and the metric of ca552086's script in this process, and returns its variables."""
+    return runpy.run_path(str(release / "../ca552086/method.py"))
+
+
+def test_a_run_recognises_its_adapter_and_metric_and_resumes(capfd: pytest.CaptureFixture[str]) -> None:
+    method = register_method(copy_release("18e84db0"))
+    ov.train("scored.yaml", device="cpu", dataset=method["Ramps"], resume=True)
+    said = capfd.readouterr().err
+    assert "the metric of" not in said
+    assert "the code of the adapter" not in said
+    for name in ("loss", "evaluation/"):
+        assert logged_values("scored/log.csv", name) == pytest.approx(logged_values("scored.csv", name), rel=1e-4)
+
+
+def test_a_stored_summary_shows_an_edit_of_the_adapter() -> None:
+    method = register_method(copy_release("18e84db0"))
+    ov.load("scored/model")
+    ov.register_adapter("shift", lambda settings, dit: method["Shift"]({"gain": -settings["gain"]}, dit))
+    for folder in ("scored/model", "scored/checkpoints/step-00000002"):
+        with pytest.raises(ValueError, match="after_block differs"):
+            ov.load(folder)
+
+
+def test_stored_costs_and_times_are_compared() -> None:
+    copy_release("18e84db0")
+    (clip,) = json.loads(Path("scored/evaluation/set.json").read_text())["clips"]
+    (costs,) = json.loads(run("oasis-eval", "--compare", "scored", "--cost", "--json"))["costs"]
+    assert costs["million_parameters"] == pytest.approx(0.0123)
+    assert costs["tera_macs"] == pytest.approx(0.0291615552)
+    assert costs["seconds_per_frame"] == pytest.approx(clip["timing"]["seconds"] / 2)
+
+
+def test_a_pack_holds_out_a_renamed_clip_by_its_content() -> None:
+    copy_release("18e84db0")
+    said = shell(f"oasis-train --config packed.yaml --set data.validation=held {ON_CPU}")
+    assert "packed/first.y4m (as held/second.y4m)" in said
+    assert "packed/second.y4m" not in said
