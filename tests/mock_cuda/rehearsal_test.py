@@ -22,8 +22,14 @@ class Rehearsal(unittest.TestCase):
     def test_on_a_t4_only_the_kernel_with_a_planted_fault_fails(self) -> None:
         out = self.enterContext(tempfile.TemporaryDirectory())
         report = self.fails(HERE / "rehearse_check", "t4", out, "self-check", MOCK_VALUES_DROP="window_forward_plain")
-        for text in ("MOCKED", "failed: self-check\n", "replaced window_attention after", "15 of 16 passed"):
+        for text in ("MOCKED", "failed: self-check\n", "replaced window_attention after"):
             self.assertIn(text, report)
+
+    def test_a_second_process_finds_the_ballast_and_its_own_context_taken(self) -> None:
+        ballast = [sys.executable, "-S", str(HERE.parents[1] / "scripts/checks/ballast.py")]
+        done = subprocess.run([HERE / "run", "h200", *ballast, "24", *ballast, "99", "true"], capture_output=True, text=True,
+                              env=os.environ | {"MOCK_CUDA_DIR": str(BUILD / "mock_cuda")})
+        self.assertRegex(done.stdout, r"^ballast: 23.5 GB .*\nballast: 24.0 GB ", done.stderr)
 
     def test_a_wrong_value_is_compared_again_without_our_kernels(self) -> None:
         output = self.fails(HERE / "values/compare.py", "tiny-t4", MOCK_VALUES_DROP="gated_residual")

@@ -3,7 +3,9 @@
 #include <bit>
 #include <cmath>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
+#include <string>
 
 #include "allocations.h"
 #include "host.h"
@@ -17,9 +19,14 @@ using mock::kPinned;
 
 namespace {
 
+/// The variable with the VRAM that was in use after the parent process called `cuMemAlloc`.
+constexpr const char* kParentBytes = "MOCK_CUDA_PARENT_BYTES";
+
 std::size_t free_bytes() {
   if (mock::gpu().shares_ram()) return mock::available_host_bytes();
-  const auto taken = static_cast<std::size_t>(mock::setting("MOCK_CUDA_TAKEN_MIB", 500)) << 20;
+  static const auto of_parent = static_cast<std::size_t>(mock::setting(kParentBytes, 0));
+  const auto taken =
+      of_parent + (static_cast<std::size_t>(mock::setting("MOCK_CUDA_TAKEN_MIB", 500)) << 20);
   const std::size_t total = mock::gpu().vram_bytes();
   return total - std::min(total, taken + mock::allocated_bytes(mock::current_device));
 }
@@ -105,6 +112,16 @@ cudaError_t cudaFreeAsync(void* address, cudaStream_t /*stream*/) { return cudaF
 cudaError_t cudaMemGetInfo(std::size_t* free, std::size_t* total) {
   answer(free, mock::gpu().shares_ram() ? mock::unused_host_bytes() : free_bytes());
   return answer(total, mock::gpu().vram_bytes());
+}
+
+// The driver's functions for scripts/checks/ballast.py, whose children must find its VRAM taken.
+int cuMemGetInfo_v2(std::size_t* free, std::size_t* total) { return cudaMemGetInfo(free, total); }
+
+int cuMemAlloc_v2(void** address, std::size_t bytes) {
+  const cudaError_t status = cudaMalloc(address, bytes);
+  const std::string used = std::to_string(mock::gpu().vram_bytes() - free_bytes());
+  setenv(kParentBytes, used.c_str(), /*overwrite=*/1);
+  return status;
 }
 
 cudaError_t cudaPointerGetAttributes(cudaPointerAttributes* attributes, const void* address) {
