@@ -44,7 +44,7 @@ def compared_rows(runs: Mapping[str, Any]) -> list[Row]:
         Row("upscaling with TAEHV, s", "light", seconds("stages", "all"), DIFFUSERS, seconds("stages", "dit", "taehv")),
         Row("oasis-infer, % of the time in the model", "upscale", busy_percent),
         Row("a step of stage1.yaml, s", "stage1", lambda run: run["step_seconds"], PYTORCH_STEP, seconds("stages", "step")),
-        Row("the same with the EMA, timed part by part, s", "train-step", lambda run: run["step_seconds"],
+        Row("a step with the EMA, timed part by part, s", "train-step", lambda run: run["step_seconds"],
             PYTORCH_STEP, seconds("stages", "step")),
         Row("window attention, s", "attention", seconds("kinds", "window"), FLEX, seconds("kinds", "forward")),
         Row("window attention with backward, s", "attention", seconds("kinds", "window", "window backward"),
