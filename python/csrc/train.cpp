@@ -20,6 +20,7 @@
 #include "oasis/train/trainer.h"
 #include "programs.h"
 #include "python_run.h"
+#include "train/distributed/gradient_buckets.h"
 #include "train/distributed/rank_device.h"
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
@@ -90,6 +91,11 @@ std::int64_t train_as_program(std::vector<std::string> words, bool has_losses, b
   return run_as_program(std::move(words), train, cli::kTrainMemoryHint);
 }
 
+/// For tests. Returns the previous size.
+std::int64_t exchange_bucket_bytes(std::int64_t bytes) {
+  return std::exchange(train::default_bucket_bytes(), bytes);
+}
+
 }  // namespace
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
@@ -101,6 +107,7 @@ TORCH_LIBRARY_FRAGMENT(oasis, library) {
       "train_main(str[] words, bool has_losses, bool has_dataset, bool has_on_step, str script) "
       "-> int",
       &train_as_program);
+  library.def("_exchange_bucket_bytes(int bytes) -> int", &exchange_bucket_bytes);
 }
 
 }  // namespace oasis::python

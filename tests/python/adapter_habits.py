@@ -13,6 +13,9 @@ from torch.utils.checkpoint import checkpoint
 import oasis_vsr as ov
 from habits import Checkpointed
 
+# The size of gradient buckets in test_habits.py. With the trainer's own, each run would write 200 MB.
+BUCKET_BYTES = 64 << 10
+
 
 def conv() -> nn.Conv3d:
     return nn.Conv3d(4, 4, 1)
@@ -103,7 +106,7 @@ class RepeatedCheckpoint(ov.Adapter):
 
     def __init__(self) -> None:
         super().__init__()
-        self.table = nn.Parameter(torch.full((7 << 20,), 0.9))
+        self.table = nn.Parameter(torch.full((BUCKET_BYTES // 4,), 0.9))
 
     def after_step(self, z_h: Tensor, z_l: Tensor) -> Tensor:
         for _ in range(2):

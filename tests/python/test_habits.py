@@ -3,7 +3,6 @@
 import dataclasses
 import multiprocessing
 import os
-import re
 import shutil
 import socket
 import sys
@@ -17,14 +16,13 @@ import torch
 from torch import Tensor
 
 import oasis_vsr as ov
-from adapter_habits import ADAPTER_HABITS, METHOD_HABITS
+from adapter_habits import ADAPTER_HABITS, BUCKET_BYTES, METHOD_HABITS
 from habits import HABITS, ITEM_HABITS
 from plain_loop import EPS, LR, WEIGHT_DECAY, Sample, modules_of, train_plainly
 from small_run import logged
 from support import ROOT, run
 
 STEPS = 3
-BUCKET_BYTES = 25 << 20  # kGradientBucketBytes
 
 
 @dataclasses.dataclass
@@ -40,8 +38,6 @@ def write_start(folder: Path) -> dict[str, Tensor]:
     """Writes a model that fills more than one gradient bucket, and in which every parameter has a gradient."""
     run("oasis-convert", "init", "--size", "nano", folder / "like")
     (folder / "like/head_map.yaml").unlink(missing_ok=True)
-    card = folder / "like/model.yaml"
-    card.write_text(re.sub(r"ffn_dim: \d+", "ffn_dim: 26624", card.read_text()))
     run("oasis-convert", "init", "--like", folder / "like", folder / "new")
     run(sys.executable, ROOT / "tests/mock_cuda/add_prompt", folder / "new")
     network = ov.load(folder / "new")
@@ -121,7 +117,11 @@ def train_rank(config: Path, output: Path, habit: str, environment: dict[str, st
     # A resumed run changes from no workers to two.
     workers = ["data.workers=2"] if dataset and (output / "checkpoints").exists() else []
     overrides = [f"output={output}", *adapter, *workers]
-    ov.train(config, overrides, "cpu", lambda _: losses, on_step, dataset=dataset, resume=True)
+    usual_bytes = torch.ops.oasis._exchange_bucket_bytes(BUCKET_BYTES)
+    try:
+        ov.train(config, overrides, "cpu", lambda _: losses, on_step, dataset=dataset, resume=True)
+    finally:
+        torch.ops.oasis._exchange_bucket_bytes(usual_bytes)
     torch.save(modules_of(losses).state_dict(), output / f"losses-{environment.get('RANK', 0)}.pt")
 
 
@@ -143,16 +143,11 @@ def train(setup: Setup, output: Path, habit: str, ranks: int) -> dict[str, Tenso
     return ov.load(output / "model").state_dict() | of_losses
 
 
-@pytest.fixture
-def output(tmp_path: Path) -> Iterator[Path]:
-    yield tmp_path / "run"
-    shutil.rmtree(tmp_path / "run")  # Each run takes 200 MB.
-
-
 @pytest.mark.filterwarnings("ignore:None of the inputs have requires_grad")
 @pytest.mark.parametrize("ranks", [1, 2])
 @pytest.mark.parametrize("habit", [*HABITS, *ADAPTER_HABITS, *ITEM_HABITS, *METHOD_HABITS])
-def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, output: Path, habit: str, ranks: int) -> None:
+def test_a_habit_has_the_effect_of_a_plain_loop(setup: Setup, tmp_path: Path, habit: str, ranks: int) -> None:
+    output = tmp_path / "run"
     start = setup.weights | modules_of(make_parts(habit)).state_dict()
     expected = train_plainly(setup.start, make_parts(habit), batches_of(setup, habit), ranks)
     found = train(setup, output, habit, ranks)

@@ -17,6 +17,11 @@ const std::string kPrefix = "grad_norm/";
 
 }  // namespace
 
+std::int64_t& default_bucket_bytes() {
+  static std::int64_t bytes = kGradientBucketBytes;
+  return bytes;
+}
+
 class GradientBuckets::Hook : public torch::autograd::PostAccumulateGradHook {
  public:
   Hook(GradientBuckets& owner, std::size_t parameter) : owner_(owner), parameter_(parameter) {}

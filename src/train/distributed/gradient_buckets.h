@@ -13,6 +13,10 @@
 
 namespace oasis::train {
 
+/// The bucket size of runs that start from now on: `kGradientBucketBytes`, unless a test has
+/// lowered it so that a small model fills several buckets.
+std::int64_t& default_bucket_bytes();
+
 /// The gradients of all parameters, laid end to end in float32: summed over micro-batches, averaged
 /// over ranks while the backward pass is still running.
 ///
@@ -24,7 +28,7 @@ class GradientBuckets {
  public:
   /// `bucket_bytes`: of float32 gradients that are sent in one piece.
   GradientBuckets(const AdamW::Parameters& parameters, std::shared_ptr<Comm> comm,
-                  std::int64_t bucket_bytes = kGradientBucketBytes);
+                  std::int64_t bucket_bytes = default_bucket_bytes());
   ~GradientBuckets();
   GradientBuckets(const GradientBuckets&) = delete;
   GradientBuckets& operator=(const GradientBuckets&) = delete;
