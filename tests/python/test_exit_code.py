@@ -24,5 +24,6 @@ def test_only_a_lack_of_vram_exits_with_4(
     monkeypatch.setenv("OASIS_LAUNCHER_PYTHON", "")  # `exit_with` sets it, and this undoes that.
     monkeypatch.setattr(torch.cuda, "device_count", lambda: 1)
     monkeypatch.setattr(torch.cuda, "memory_stats", lambda _: {"num_ooms": failed_allocations})
-    with pytest.raises(SystemExit, match=r"^4$") if lacks_vram else pytest.raises(RuntimeError):
+    with pytest.raises((SystemExit, RuntimeError)) as raised:
         exit_with(program)
+    assert repr(raised.value) == repr(SystemExit(4) if lacks_vram else error)
