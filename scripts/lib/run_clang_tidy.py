@@ -50,6 +50,11 @@ class CompileCommand:
         kept = [(word, next(words)) if word == "-isystem" else (word,) for word in words]
         return [flag for flag in kept if flag[0].startswith(("-I", "-D", "-isystem", "-std=", "-m"))]
 
+    def forced_includes(self) -> list[str]:
+        """Returns the source of the precompiled header, on which a file may rely without including it."""
+        words = shlex.split(self.command)
+        return [header for flag, header in zip(words, words[1:]) if flag == "-include"]
+
 
 @dataclass(frozen=True)
 class Unit:
@@ -157,7 +162,8 @@ def run_unit(
         return None
     with tempfile.TemporaryDirectory() as folder:
         source = Path(folder, "unit.cpp")
-        source.write_text("".join(f'#include "{file}"\n' for file in unit.files))
+        forced = dict.fromkeys(header for command in unit.compiled_like for header in command.forced_includes())
+        source.write_text("".join(f'#include "{file}"\n' for file in [*forced, *unit.files]))
         flags = dict.fromkeys(flag for command in unit.compiled_like for flag in command.flags())
         arguments = [shlex.split(unit.compiled_like[0].command)[0], *(word for flag in flags for word in flag), "-c", str(source)]
         entry = {"directory": unit.compiled_like[0].directory, "file": str(source), "arguments": arguments}

@@ -11,7 +11,7 @@ RUNNER = Path(__file__).resolve().parents[2] / "scripts/lib/run_clang_tidy.py"
 # A mock clang-tidy that fails on bad.cpp, hangs on slow.cpp, and logs each translation unit with its flags.
 CLANG_TIDY = """#!/bin/bash
 unit=${!#}
-echo $(grep -o '[a-z]*[.]cpp' "$unit") $(grep -o -- '-D[A-Z_]*' "${unit%/*}/compile_commands.json") >> units
+echo $(grep -oE '[a-z]*[.](cpp|hxx)' "$unit") $(grep -o -- '-D[A-Z_]*' "${unit%/*}/compile_commands.json") >> units
 if grep -q slow.cpp "$unit"; then exec sleep 100; fi
 ! grep bad.cpp "$unit"
 """
@@ -51,7 +51,7 @@ class Tidy(unittest.TestCase):
         self.configure("build-nn", "-DNN -include cmake_pch.hxx", "src/nn/d.cpp")
         self.configure("build-flow", "-DFLOW -DNN", "src/flow/e.cpp")
         self.tidy("--build=build-nn --build=build-flow src/nn/d.cpp src/flow/e.cpp src/a.cpp", 0)
-        self.assertEqual(self.units(), ["a.cpp -DCPU", "d.cpp e.cpp -DNN -DFLOW"])
+        self.assertEqual(self.units(), ["a.cpp -DCPU", "pch.hxx d.cpp e.cpp -DNN -DFLOW"])
 
     def test_a_file_of_no_build_borrows_flags(self) -> None:
         self.tidy("examples/main.cpp", 0)
