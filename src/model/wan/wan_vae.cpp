@@ -92,6 +92,15 @@ void unpack_slots(const std::vector<at::Tensor>& all, CausalStream& stream) {
   }
 }
 
+/// Returns `x`, as a tensor that requires a gradient if one of `parameters` does. A layer looks
+/// only at its input to decide whether it may use kernels without a backward pass.
+at::Tensor tracked_if_trained(const at::Tensor& x, const nn::NamedTensors& parameters) {
+  const auto is_trained = [](const auto& item) { return item.second.requires_grad(); };
+  const bool needs_tracking = at::GradMode::is_enabled() && !x.requires_grad() &&
+                              std::ranges::any_of(parameters, is_trained);
+  return needs_tracking ? x.detach().requires_grad_() : x;
+}
+
 /// The frames that make whole latents: 1 + 4n.
 at::Tensor whole_groups(const at::Tensor& video) {
   return video.narrow(2, 0, 1 + (video.size(2) - 1) / 4 * 4);
@@ -117,9 +126,12 @@ struct WanVaeHalf {
 
   template <class Kind, typename... Sizes>
   std::shared_ptr<Kind> add(const std::string& name, Sizes... sizes) {
+    const auto earlier = std::ssize(store.items());
     auto layer = std::make_shared<Kind>(store, name, sizes...);
-    layers.emplace_back(
-        [layer](const at::Tensor& x, CausalStream& stream) { return layer->forward(x, stream); });
+    const nn::NamedTensors own(store.items().begin() + earlier, store.items().end());
+    layers.emplace_back([layer, own](const at::Tensor& x, CausalStream& stream) {
+      return layer->forward(tracked_if_trained(x, own), stream);
+    });
     return layer;
   }
 

@@ -5,6 +5,7 @@
 #include <torch/csrc/autograd/autograd.h>
 #include <torch/csrc/autograd/function.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -150,6 +151,27 @@ TEST_P(GpuGradients, NormSiluBehindEarlierFrames) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Dtypes, GpuGradients, testing::Values(at::kFloat, at::kBFloat16));
+
+TEST(GpuDecoderGradient, ReachesAnUnfrozenLayerBehindFrozenOnes) {
+  const at::Tensor latent = at::randn({1, 16, 2, 1, 1});
+  const auto gradient = [&](c10::Device device, const std::string& name, bool tracks_latent) {
+    const auto decoder = test::small_wan_decoder(device, at::kFloat);
+    const auto& parameters = decoder.parameters();
+    const at::Tensor unfrozen =
+        std::ranges::find(parameters, name, &NamedTensors::value_type::first)->second;
+    unfrozen.requires_grad_();
+    decoder.decode(latent.to(device).clone().requires_grad_(tracks_latent)).sum().backward();
+    return unfrozen.grad();
+  };
+  for (const std::string layer : {"2.time_conv.bias", "8.resample.1.weight", "9.residual.2.bias"}) {
+    const std::string name = "decoder.upsamples." + layer;
+    const at::Tensor expected = gradient(c10::kCPU, name, true);
+    for (const c10::Device device : {c10::Device(c10::kCPU), test::mocked_gpu()}) {
+      EXPECT_LT(test::relative_error(gradient(device, name, false), expected), 1e-4)
+          << name << " on " << device;
+    }
+  }
+}
 
 TEST(GpuDecoderGradient, PassesThroughTheKeptFramesAsOnTheCpu) {
   const auto on_cpu = test::small_wan_decoder(c10::kCPU, at::kFloat);
