@@ -107,7 +107,7 @@ TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
   ASSERT_TRUE(succeeded(outcome));
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "window_forward_kernel",
                             "gated_residual_kernel", "gelu_kernel", "norm_silu_kernel",
-                            "biased_residual_kernel"});
+                            "biased_residual_kernel", "biased_interleave_kernel"});
   // Only the VAE's wide head uses a softmax, for two latent frames in each of three runs.
   EXPECT_EQ(outcome.launches("fmha_cutlassF"), 0);
   EXPECT_EQ(outcome.launches("softmax"), 6);

@@ -137,7 +137,7 @@ at::Tensor as_one_clip(const Operand& x) { return x.on_device.movedim(3, 0).unsq
 
 void check_temporal_winograd(Trial& trial) {
   if (!trial.is_16_bit()) return;
-  // The 11 chunks of 8 channels divide unevenly among the four lanes of a pixel: 3, 3, 3 and 2.
+  // With 11 chunks of 8 channels, a block has 17 pixels and five idle threads.
   constexpr std::int64_t channels = 88;
   const auto frames = [&](std::int64_t count, at::ScalarType dtype) {
     return trial.random({count, 3, 13, channels}, dtype);
