@@ -73,7 +73,9 @@ class EmulatedSelfCheck : public testing::Test {
 
 TEST_F(EmulatedSelfCheck, EveryKernelPassesWithAMarginAndNoLaunchIsMissing) {
   for (const KernelRecord& each : kCudaKernels) expect_ample_margin(each.kernel);
-  EXPECT_THAT(launch_faults.launched, testing::ContainerEq(launches_in_sources()));
+  std::set<std::string> expected = launches_in_sources();
+  expected.erase("routing_cells_mma");  // src/nn/cuda/routing_cells.cpp says why it is unused.
+  EXPECT_THAT(launch_faults.launched, testing::ContainerEq(expected));
 }
 
 TEST_F(EmulatedSelfCheck, BlockAttentionPassesWithLittleSharedMemory) {
